@@ -2,6 +2,17 @@
 
 use std::borrow::Cow;
 
+/// Appends a line of guarded fields.
+pub(crate) fn push_row<'t>(table: &mut Vec<u8>, texts: impl Iterator<Item = &'t str>) {
+    for (place, text) in texts.enumerate() {
+        if place > 0 {
+            table.push(b',');
+        }
+        quote(table, &guarded(text.as_bytes()));
+    }
+    table.push(b'\n');
+}
+
 /// The text with an apostrophe before it if a spreadsheet could run it as a formula. A formula after apostrophes gets
 /// one more, so that different texts stay different.
 pub(super) fn guarded(text: &[u8]) -> Cow<'_, [u8]> {

@@ -6,7 +6,7 @@
 
 pub mod capture;
 pub mod catalogue;
-mod csv;
+pub(crate) mod csv;
 pub mod dates;
 pub mod diff;
 #[cfg(feature = "export")]

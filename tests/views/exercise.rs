@@ -7,6 +7,8 @@ use kdissect::learn::render::worksheet::write_html;
 use kdissect::learn::worksheet::{Refusal, Task, Worksheet};
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::realistic;
+use kdissect::protocol::layout::Kind;
+use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
 use regex::Regex;
@@ -292,6 +294,113 @@ fn the_key_has_the_values_or_the_bytes_that_are_asked_for() {
     }
     let both = run(&format!("exercise {options}")).ok();
     assert!(both.rfind("Sheet 3. Decode").unwrap() < both.find("Key to").unwrap());
+}
+
+/// The key of a set as CSV, or `None` if the options give no set.
+fn csv_key(options: &str) -> Option<String> {
+    let folder = tempfile::tempdir().unwrap();
+    let line = format!("exercise {options} -o sheets.html --answers key.csv");
+    let ran = kdissect(line.split(' ')).current_dir(&folder).run();
+    let is_unsuitable =
+        ran.errors.contains("too many for a sheet") || ran.errors.contains("contains a secret");
+    assert!(ran.status == 0 || is_unsuitable, "{options}: {}", ran.errors);
+    std::fs::read_to_string(folder.path().join("key.csv")).ok()
+}
+
+fn unhex(pairs: &str) -> Vec<u8> {
+    pairs
+        .split(' ')
+        .filter(|pair| *pair != "nothing")
+        .map(|pair| u8::from_str_radix(pair, 16).unwrap())
+        .collect()
+}
+
+fn no_two_sheets_of_a_class_have_the_same_body(sweep: &Sweep) {
+    let (mut decoder, mut tree) = (Decoder::new(catalogue()), Tree::new());
+    for message @ (direction, key, version) in sweep.of(common::all_messages(catalogue())) {
+        let response = if direction == Direction::Response { " --response" } else { "" };
+        let options = format!("--sample {key} --api-version {version}{response} --seed {}", common::seed());
+        let Some(table) = csv_key(&format!("{options} --task encode --count 30")) else { continue };
+        let (mut bodies, mut sizes) = (BTreeSet::new(), BTreeSet::new());
+        let (mut has_name, mut has_id) = (false, false);
+        for row in table.lines().skip(1) {
+            let bytes = unhex(row.split(',').nth(1).unwrap());
+            common::decode(&mut decoder, message, &bytes, &mut tree);
+            assert!(tree.is_sound(), "{options}");
+            let body = tree.nodes.iter().position(|node| node.kind() == Kind::Body).unwrap();
+            for node in &tree.nodes[body..] {
+                let (name, is_text) =
+                    (&*tree.field_of(node).name, node.kind() == Kind::String && node.len() > 2);
+                has_name |= is_text && ["Topic", "TopicName", "GroupId", "TransactionalId"].contains(&name);
+                let is_number = node.kind() == Kind::Int && node.int(tree.data(&bytes)) > 0;
+                // The names of features and of configs are Kafka's own.
+                has_id |= name.ends_with("Id") && (is_text || is_number)
+                    || name.ends_with("Name") && is_text && key != 18;
+            }
+            bodies.insert(bytes[tree.nodes[body].start() as usize..].to_vec());
+            sizes.insert(bytes.len());
+        }
+        assert!(bodies.len() == 30 || !(has_name || has_id), "{options}: {} bodies", bodies.len());
+        assert!(sizes.len() >= 3 || !has_name, "{options}: {sizes:?}");
+        let (least, most) = (sizes.first().unwrap(), sizes.last().unwrap());
+        assert!(most - least <= (most / 4).max(16), "{options}: {sizes:?}");
+    }
+}
+sweep_tests!(
+    #[ignore = "slow"]
+    no_two_sheets_of_a_class_have_the_same_body,
+    one_in = 300,
+    thinned_by = 8
+);
+
+#[test]
+fn a_csv_key_has_a_row_for_each_sheet_and_the_seed() {
+    let table = csv_key("--sample Metadata --count 2 --seed 7").unwrap();
+    let rows = Vec::from_iter(table.lines());
+    assert!(rows.len() == 3 && rows[0] == "sheet,values,seed", "{table}");
+    assert!(rows[2].starts_with("2,\"size = ") && rows[2].ends_with("\",7"), "{table}");
+    let topics = |row: &str| row.split_once("Name = ").unwrap().1.to_owned();
+    assert_ne!(topics(rows[1]), topics(rows[2]));
+}
+
+#[test]
+#[ignore = "takes seconds"]
+fn a_planted_mistake_has_only_one_place() {
+    let file = common::samples().join("metadata_request_v12.bin");
+    let (bytes, mut tree) = (std::fs::read(file).unwrap(), Tree::new());
+    let frame = Frame { bytes: &bytes, sized: true };
+    let heading = Decoder::new(catalogue()).request(frame, &mut tree);
+    let view = View::new(&tree, frame, &heading, catalogue());
+    let mut removals = 0;
+    for sheet in Worksheet::set(&[view], Task::Mistake(1), 1000).unwrap() {
+        let faulty = &sheet.planted.as_ref().unwrap().view(view).frame.bytes[4..];
+        let Some(missing @ 1..) = (bytes.len() - 4).checked_sub(faulty.len()) else { continue };
+        let explains = |at: &usize| [&bytes[4..*at], &bytes[at + missing..]].concat() == faulty;
+        let places = (4..=bytes.len() - missing).filter(explains).count();
+        assert!(places <= 1, "{faulty:02x?}");
+        removals += places;
+    }
+    assert!(removals > 0);
+}
+
+#[test]
+#[cfg(unix)]
+fn the_key_cannot_replace_the_sheets_under_another_name() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::create_dir(folder.path().join("class")).unwrap();
+    std::os::unix::fs::symlink("a.html", folder.path().join("link.html")).unwrap();
+    std::os::unix::fs::symlink(".", folder.path().join("here")).unwrap();
+    for (key, status) in [("class/../a.html", 2), ("link.html", 2), ("here/a.html", 2), ("class/a.html", 0)] {
+        let arguments = ["exercise", "--sample", "Heartbeat", "-o", "a.html", "--answers", key];
+        assert_eq!(kdissect(arguments).current_dir(&folder).run().status, status, "{key}");
+        assert_eq!(folder.path().join("a.html").exists(), status == 0, "{key}");
+    }
+}
+
+#[test]
+fn the_rule_for_bool_has_both_values() {
+    let page = run("exercise --task encode end_txn_request_v4.bin").ok();
+    assert!(page.contains("<th>bool</th><td>1 byte: true is 01, and false is 00."));
 }
 
 #[test]

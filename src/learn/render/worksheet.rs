@@ -13,7 +13,7 @@ use crate::render::message::html::escape::Escaped;
 use crate::render::message::page::{name, title};
 use crate::render::message::repair::Block;
 use crate::render::message::svg::{Blank, draw_rows, draw_within, style_of_rows, values};
-use crate::render::{Theme, View};
+use crate::render::{Theme, View, csv};
 
 const STYLE: &str = include_str!("worksheet.css");
 /// The width of the text, the height that the last page has for the answer, and that of a line of a diagnosis, in mm.
@@ -65,7 +65,7 @@ pub fn write_set(
         @if pages != Pages::Sheets {
             section.page.key {
                 h1 { (Escaped(&key_title)) }
-                table.grading { @for (number, sheet) in (1..).zip(sheets) { tr { th { (number) } (solution(sheet)) } "\n" } }
+                table.grading { @for (number, sheet) in (1..).zip(sheets) { tr { th { (number) } (Solution::of(sheet).cells()) } "\n" } }
                 (origin(seed))
             }
             @for (number, sheet) in (1..).zip(sheets) {
@@ -74,6 +74,21 @@ pub fn write_set(
         }
     };
     write_page(out, &if pages == Pages::Key { key_title } else { heading(first) }, first.task, &content)
+}
+
+/// The table for grading as CSV. Each row has the `seed`, since the sheets do not.
+pub fn grading_csv(sheets: &[Worksheet<'_>], seed: Option<u64>) -> Vec<u8> {
+    let mut table = Vec::new();
+    for (number, sheet) in (1_usize..).zip(sheets) {
+        let mut cells = vec![("sheet", number.to_string())];
+        cells.extend(Solution::of(sheet).texts());
+        cells.extend(seed.map(|seed| ("seed", seed.to_string())));
+        if number == 1 {
+            csv::push_row(&mut table, cells.iter().map(|(title, _)| *title));
+        }
+        csv::push_row(&mut table, cells.iter().map(|(_, text)| text.as_str()));
+    }
+    table
 }
 
 fn write_page(out: &mut dyn Write, title: &str, task: Task, content: &Markup) -> io::Result<()> {
@@ -110,12 +125,13 @@ fn task(sheet: &Worksheet<'_>, heading: &str) -> Markup {
         (None, _) => draw_rows(view, view.extent(), Blank::Labels),
     };
     html! {
-        p.student { "Name:" }
-        h1 { (Escaped(heading)) }
-        p { (instruction(sheet.task)) }
-        (figure)
-        @if sheet.planted.is_some() { p.room { "The mistake:" } }
-        (reference(&sheet.reference))
+        div.assignment {
+            header { p.student { "Name:" } h1 { (Escaped(heading)) } }
+            p { (instruction(sheet.task)) }
+            (figure)
+            @if sheet.planted.is_some() { p.room { "The mistake:" } }
+            (reference(&sheet.reference))
+        }
     }
 }
 
@@ -133,30 +149,70 @@ fn origin(seed: Option<u64>) -> Markup {
     html! { @if let Some(seed) = seed { p.origin { "Made with --seed " (seed) "." } } }
 }
 
-/// The cells of a sheet in the table for grading.
-fn solution(sheet: &Worksheet<'_>) -> Markup {
-    let valid = sheet.view.frame.bytes;
-    let or_nothing = |bytes: &[u8]| if bytes.is_empty() { "nothing".to_owned() } else { hex::pairs(bytes) };
-    if let Some(planted) = &sheet.planted
-        && let Ok(repair) = &planted.diagnosis.repair
-    {
-        return html! {
-            td { (Escaped(&repair.cause())) }
+/// The row of a sheet in the table for grading.
+enum Solution<'s> {
+    Mistake { cause: String, corrections: Vec<Correction> },
+    Bytes(&'s [u8]),
+    Values(String),
+}
+
+/// Faulty bytes and the right ones, in hex.
+struct Correction {
+    offset: usize,
+    written: String,
+    meant: String,
+}
+
+impl<'s> Solution<'s> {
+    fn of(sheet: &Worksheet<'s>) -> Solution<'s> {
+        let valid = sheet.view.frame.bytes;
+        let or_nothing =
+            |bytes: &[u8]| if bytes.is_empty() { "nothing".to_owned() } else { hex::pairs(bytes) };
+        if let Some(planted) = &sheet.planted
+            && let Ok(repair) = &planted.diagnosis.repair
+        {
             // The size field comes last, as it mostly just follows from the mistake.
-            td { @for WireEdit { written, meant, .. } in repair.edits.iter().rev() {
-                span {
-                    (format!("{:#06x}: ", written.start))
-                    code { (or_nothing(&repair.written[written.clone()])) " \u{2192} " (or_nothing(&valid[meant.clone()])) }
-                }
-            } }
-        };
+            let corrections = repair.edits.iter().rev().map(|WireEdit { written, meant, .. }| Correction {
+                offset: written.start,
+                written: or_nothing(&repair.written[written.clone()]),
+                meant: or_nothing(&valid[meant.clone()]),
+            });
+            return Solution::Mistake { cause: repair.cause(), corrections: corrections.collect() };
+        }
+        if sheet.task == Task::Encode {
+            return Solution::Bytes(&valid[sheet.view.extent()]);
+        }
+        let values = values(sheet.view).into_iter().map(|(name, value)| format!("{name} = {value}"));
+        Solution::Values(Vec::from_iter(values).join(", "))
     }
-    html! {
-        td { @if sheet.task == Task::Encode {
-            code { @for row in valid[sheet.view.extent()].chunks(16) { span { (hex::pairs(row)) } } }
-        } @else {
-            (Escaped(&Vec::from_iter(values(sheet.view).iter().map(|(name, value)| format!("{name} = {value}"))).join(", ")))
-        } }
+
+    fn cells(&self) -> Markup {
+        match self {
+            Solution::Mistake { cause, corrections } => html! {
+                td { (Escaped(cause)) }
+                td { @for Correction { offset, written, meant } in corrections {
+                    span { (format!("{offset:#06x}: ")) code { (written) " \u{2192} " (meant) } }
+                } }
+            },
+            Solution::Bytes(bytes) => {
+                html! { td { code { @for row in bytes.chunks(16) { span { (hex::pairs(row)) } } } } }
+            }
+            Solution::Values(values) => html! { td { (Escaped(values)) } },
+        }
+    }
+
+    /// The cells as text, each with the title of its column.
+    fn texts(self) -> Vec<(&'static str, String)> {
+        match self {
+            Solution::Mistake { cause, corrections } => {
+                let texts = corrections.iter().map(|Correction { offset, written, meant }| {
+                    format!("{offset:#06x}: {written} -> {meant}")
+                });
+                vec![("mistake", cause), ("correction", Vec::from_iter(texts).join("; "))]
+            }
+            Solution::Bytes(bytes) => vec![("bytes", hex::pairs(bytes))],
+            Solution::Values(values) => vec![("values", values)],
+        }
     }
 }
 

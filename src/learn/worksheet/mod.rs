@@ -3,7 +3,7 @@
 mod planting;
 mod reference;
 
-use std::collections::VecDeque;
+use std::collections::{HashMap, VecDeque};
 
 pub use planting::Planted;
 use planting::Planter;
@@ -79,13 +79,7 @@ impl<'v> Worksheet<'v> {
     /// # Errors
     /// If no message is suitable.
     pub fn set(messages: &[View<'v>], task: Task, count: usize) -> Result<Vec<Worksheet<'v>>, Refusal> {
-        let mut lengths =
-            Vec::from_iter(messages.iter().map(|view| view.extent().len()).filter(|len| *len <= MAX_BYTES));
-        lengths.sort_unstable();
-        let usual = lengths.get(lengths.len() / 2).copied().unwrap_or(0);
-        let mut waiting = messages.to_vec();
-        waiting.sort_by_key(|view| view.extent().len().abs_diff(usual));
-        let mut waiting = VecDeque::from(waiting);
+        let mut waiting = by_suitable_length(messages);
         let (mut planter, mut sheets, mut refusal) = (Planter::default(), Vec::new(), Refusal::Empty);
         while sheets.len() < count
             && let Some(view) = waiting.pop_front()
@@ -131,6 +125,26 @@ impl<'v> Worksheet<'v> {
         };
         Ok(Worksheet { view, task, reference, planted })
     }
+}
+
+/// The messages of about the usual length, and then the others. The lengths take turns, so that neighbors cannot copy
+/// sizes and offsets.
+fn by_suitable_length<'v>(messages: &[View<'v>]) -> VecDeque<View<'v>> {
+    let mut lengths =
+        Vec::from_iter(messages.iter().map(|view| view.extent().len()).filter(|len| *len <= MAX_BYTES));
+    lengths.sort_unstable();
+    let usual = lengths.get(lengths.len() / 2).copied().unwrap_or(0);
+    let tolerance = (usual / 16).max(5);
+    let mut turns: HashMap<usize, usize> = HashMap::new();
+    let mut ranked = Vec::new();
+    for view in messages {
+        let length = view.extent().len();
+        let turn = turns.entry(length).or_default();
+        *turn += 1;
+        ranked.push((length.abs_diff(usual).saturating_sub(tolerance), *turn, *view));
+    }
+    ranked.sort_by_key(|(excess, turn, _)| (*excess, *turn));
+    ranked.into_iter().map(|(.., view)| view).collect()
 }
 
 /// Whether a key, a value, a header or a string has a credential. Other views show these, but a sheet is handed out.

@@ -1,7 +1,7 @@
 //! Plants a mistake of a familiar kind in a valid message.
 //!
 //! A mistake is only taken if the ordinary diagnosis is sure of it, knows no other cause, and restores the message.
-//! So a sheet has one right answer, and that is what the program says about the same bytes.
+//! It must also have only one place. So a sheet has one right answer, and that is what the program says about the same bytes.
 
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
@@ -98,6 +98,7 @@ impl Planter {
             let (rule, row) = (kind.rule(view.tree, index), edit.range.start / ROW);
             if reference.encodings.contains(rule)
                 && let Some(bytes) = faulty_bytes(view, index, edit)
+                && has_one_place(view.frame, &bytes)
                 && self.tried.insert(bytes.clone())
                 && let Some(planted) = diagnosed(view, bytes, rule)
             {
@@ -220,6 +221,16 @@ fn faulty_bytes(view: View<'_>, index: usize, Edit { range, bytes: new }: Edit) 
         bytes[..4].copy_from_slice(&size.to_be_bytes());
     }
     Some(bytes)
+}
+
+/// Whether missing or surplus bytes are at only one place. A zero that is missing among zeros could be any of them.
+fn has_one_place(valid: Frame<'_>, faulty: &[u8]) -> bool {
+    // The size field just follows from the mistake.
+    let start = if valid.sized { 4 } else { 0 };
+    let (valid, faulty) = (&valid.bytes[start..], &faulty[start..]);
+    let before = valid.iter().zip(faulty).take_while(|(one, other)| one == other).count();
+    let after = valid.iter().rev().zip(faulty.iter().rev()).take_while(|(one, other)| one == other).count();
+    valid.len() == faulty.len() || before + after <= valid.len().min(faulty.len())
 }
 
 /// The faulty message, if its diagnosis is the only one and leads back to the valid message.

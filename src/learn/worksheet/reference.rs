@@ -140,8 +140,13 @@ impl Reference {
         let of_type = |known: &'static WireType| {
             let WireType { name, size, rule, examples, .. } = known;
             let text = match examples.last() {
+                Some(example) if example.value.is_boolean() => {
+                    let both =
+                        examples.iter().map(|example| format!("{} is {}", example.value, example.hex()));
+                    format!("{size}: {}.", Vec::from_iter(both).join(", and "))
+                }
                 // The examples show the signs and the order of the bytes.
-                Some(example) if example.value.is_number() || example.value.is_boolean() => {
+                Some(example) if example.value.is_number() => {
                     format!("{size}. {rule} {} is {}.", example.value, example.hex())
                 }
                 _ if name == "uuid" => format!("{size}. {rule}"),

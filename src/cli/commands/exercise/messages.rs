@@ -20,7 +20,7 @@ use kdissect::capture::{Identity, Message, OwnedMessage, TopicNames};
 use kdissect::input::frames::Stated;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::realistic;
-use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::{Catalogue, Kind};
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
 use kdissect::query::Filter;
@@ -35,7 +35,7 @@ pub struct Messages {
     pub(super) found: Result<Vec<OwnedMessage>, NoSheet>,
 }
 
-/// Makes realistic messages of an API for `count` sheets.
+/// Makes realistic messages of an API for `count` sheets. Their bodies differ, if the API has enough to vary.
 pub fn realistic(
     args: &ExerciseArgs,
     catalogue: &Catalogue,
@@ -47,9 +47,11 @@ pub fn realistic(
     let (api, version) = api_and_version(catalogue, api, args.api_version)?;
     let name = format!("{} v{version}", api.name);
     let (mut random, mut decoder) = (fastrand::Rng::with_seed(seed), Decoder::new(catalogue));
-    let (mut seen, mut messages) = (HashSet::new(), Vec::new());
-    for _ in 0..CHOICE * args.count.unwrap_or(1) {
-        let bytes = realistic::frame(catalogue, direction, api.key, version, random.u64(..))
+    let count = args.count.unwrap_or(1);
+    let (mut seen, mut bodies) = (HashSet::new(), HashSet::new());
+    let (mut messages, mut with_same_body) = (Vec::new(), Vec::new());
+    for _ in 0..CHOICE * count {
+        let bytes = realistic::varied_frame(catalogue, direction, api.key, version, random.u64(..))
             .ok_or_else(|| Error(format!("{name} has no {}", direction.word())))?
             .map_err(|error| Error(error.to_string()))?;
         if seen.insert(bytes.clone()) {
@@ -58,8 +60,14 @@ pub fn realistic(
                 Direction::Request => decoder.request(frame, &mut tree),
                 Direction::Response => decoder.response(frame, api.key, version, &mut tree),
             };
-            messages.push(OwnedMessage::of_frame(frame, heading, tree));
+            let body = tree.nodes.iter().find(|node| node.kind() == Kind::Body);
+            let is_new = bodies.insert(bytes[body.map_or(0, |body| body.start() as usize)..].to_vec());
+            let list = if is_new { &mut messages } else { &mut with_same_body };
+            list.push(OwnedMessage::of_frame(frame, heading, tree));
         }
+    }
+    if messages.len() < count as usize {
+        messages.append(&mut with_same_body);
     }
     Ok(Messages { name, found: Ok(messages) })
 }

@@ -14,11 +14,13 @@ use crate::cli::exit::{Error, Outcome};
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
 use kdissect::capture::OwnedMessage;
-use kdissect::learn::render::worksheet::{Pages, write_html, write_set};
+use kdissect::learn::render::worksheet::{Pages, grading_csv, write_html, write_set};
 use kdissect::learn::worksheet::{Refusal, Task, Worksheet};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::View;
 use kdissect::support::escape;
+use kdissect::support::output_file::FileId;
+use kdissect::support::text_file::has_extension;
 use messages::Messages;
 
 const EXAMPLES: &str = "\
@@ -44,7 +46,7 @@ pub struct ExerciseArgs {
     #[arg(long, value_enum, default_value_t = TaskArg::Decode)]
     pub task: TaskArg,
 
-    /// Use a realistic message of this API for each sheet, in place of a file
+    /// Give each sheet a realistic message of this API with its own names and numbers, in place of a file
     #[arg(long, value_name = "API", conflicts_with_all = ["file", "message", "api"])]
     pub sample: Option<String>,
 
@@ -52,7 +54,7 @@ pub struct ExerciseArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=1000))]
     pub count: Option<u64>,
 
-    /// Write the answers to this file, and none to the sheets
+    /// Write the answers to this file, and none to the sheets; a .csv file gets the table for grading
     #[arg(long, value_name = "FILE")]
     pub answers: Option<PathBuf>,
 
@@ -105,8 +107,7 @@ pub enum TaskArg {
 /// If the input cannot be read, has no suitable message, or the output cannot be written.
 pub fn run(args: &ExerciseArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let catalogue = settings::catalogue(&args.schemas)?;
-    let place = |path: &Option<PathBuf>| output_files::named(path).map(|path| std::path::absolute(path).ok());
-    if args.answers.is_some() && place(&args.answers) == place(&args.output) {
+    if args.answers.is_some() && is_same_output(&args.answers, &args.output) {
         return Err(Error("--answers needs a different file from the one for the sheets".to_owned()));
     }
     // A short seed is easy to type again.
@@ -134,6 +135,15 @@ pub fn run(args: &ExerciseArgs, account: &RunAccount) -> Result<Outcome, Error> 
     }
 }
 
+/// Whether two outputs lead to one file, by whatever names and links.
+fn is_same_output(one: &Option<PathBuf>, other: &Option<PathBuf>) -> bool {
+    let [one, other] = [one, other].map(output_files::named);
+    let id = |path: Option<&Path>| path.map_or_else(FileId::standard_output, FileId::of);
+    // Devices and pipes have no id.
+    let place = |path: Option<&Path>| std::path::absolute(path.unwrap_or(Path::new("/dev/stdout"))).ok();
+    place(one) == place(other) || id(one).is_some_and(|known| id(other) == Some(known))
+}
+
 /// The file with the sheets, and the key if it has a file of its own.
 fn pages(
     args: &ExerciseArgs,
@@ -154,6 +164,10 @@ fn pages(
     let seed = (args.sample.is_some() || matches!(task, Task::Mistake(_))).then_some(seed);
     let (mut page, mut key) = (Vec::new(), None);
     let result = match (&args.answers, args.count) {
+        (Some(path), _) if has_extension(path, "csv") => {
+            key = Some(grading_csv(&sheets, seed));
+            write_set(&mut page, &sheets, Pages::Sheets, seed)
+        }
         (Some(_), _) => write_set(&mut page, &sheets, Pages::Sheets, seed)
             .and_then(|()| write_set(key.insert(Vec::new()), &sheets, Pages::Key, seed)),
         (None, Some(_)) => write_set(&mut page, &sheets, Pages::Both, seed),

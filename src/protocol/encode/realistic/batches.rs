@@ -33,6 +33,9 @@ pub(super) fn records(maker: &mut Maker<'_>, value: &RecordsValue) -> Vec<u8> {
     let records = if value.metadata.is_empty() {
         let table = ["record"];
         let count = maker.world.count(&table);
+        let header =
+            |(key, value): (&String, _)| (maker.text(&key.as_str().into()).unwrap_or_default(), value);
+        let headers: Vec<(Vec<u8>, &Json)> = batch.headers.iter().map(header).collect();
         (0..count)
             .map(|index| {
                 maker.world.at(&table, index, |world| Record {
@@ -40,10 +43,9 @@ pub(super) fn records(maker: &mut Maker<'_>, value: &RecordsValue) -> Vec<u8> {
                     offset_delta: index as i32,
                     key: world.text(&batch.key),
                     value: world.text(&batch.value),
-                    headers: batch
-                        .headers
+                    headers: headers
                         .iter()
-                        .map(|(key, value)| Header { key: key.as_bytes().to_vec(), value: world.text(value) })
+                        .map(|(key, value)| Header { key: key.clone(), value: world.text(value) })
                         .collect(),
                     ..Record::default()
                 })

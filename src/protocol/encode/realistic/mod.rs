@@ -3,11 +3,12 @@
 //! No message has code of its own. `values.json` has the topics, brokers and groups of the shop, and rules
 //! that give a field its value by its name, its type and the field around it. A request and its response are
 //! about the same topics because both take them from there. `failures.json` has the rules that turn a response into a
-//! typical error response.
+//! typical error response, and `variants.json` those that change its names and numbers.
 
 mod batches;
 mod failures;
 mod values;
+mod variants;
 mod world;
 
 use std::sync::Arc;
@@ -26,6 +27,7 @@ use crate::protocol::schema::{Direction, Format, MessageKind, Rules};
 use batches::{RecordsValue, records};
 use failures::Failure;
 use values::{Place, Values};
+use variants::Variant;
 use world::World;
 
 /// Returns the frame of a realistic request or response. Another seed gives other topics, offsets and times.
@@ -40,8 +42,31 @@ pub fn frame(
     version: i16,
     seed: u64,
 ) -> Option<Result<Vec<u8>, EncodeError>> {
+    frame_of(catalogue, (direction, api_key, version), seed, None)
+}
+
+/// Like [`frame`], but the seed also changes names, their lengths, ids and other numbers.
+///
+/// # Errors
+/// As for [`frame`].
+pub fn varied_frame(
+    catalogue: &Catalogue,
+    direction: Direction,
+    api_key: i16,
+    version: i16,
+    seed: u64,
+) -> Option<Result<Vec<u8>, EncodeError>> {
+    frame_of(catalogue, (direction, api_key, version), seed, Some(Variant { seed }))
+}
+
+fn frame_of(
+    catalogue: &Catalogue,
+    (direction, api_key, version): (Direction, i16, i16),
+    seed: u64,
+    variant: Option<Variant>,
+) -> Option<Result<Vec<u8>, EncodeError>> {
     let (header_layout, layout) = catalogue.message_layout(direction, api_key, version)?;
-    let mut maker = Maker::new(catalogue, layout, seed);
+    let mut maker = Maker { variant, ..Maker::new(catalogue, layout, seed) };
     let header = HeaderValues {
         correlation_id: maker.world.correlation_id(),
         client_id: maker.client_id(),
@@ -90,6 +115,7 @@ struct Maker<'m> {
     seed: u64,
     /// What has gone wrong, if the message is an error response.
     failure: Option<&'static Failure>,
+    variant: Option<Variant>,
 }
 
 /// The value of a bytes field that contains another message.
@@ -102,13 +128,22 @@ struct Enclosed {
 
 impl<'m> Maker<'m> {
     fn new(catalogue: &'m Catalogue, layout: &'m Layout, seed: u64) -> Maker<'m> {
-        Maker { catalogue, layout, world: World::new(&layout.name, seed), seed, failure: None }
+        Maker { catalogue, layout, world: World::new(&layout.name, seed), seed, failure: None, variant: None }
     }
 
     fn client_id(&self) -> Option<Vec<u8>> {
         let (message, version) = (self.layout.name.as_str(), self.layout.version);
         let place = Place { message, version, parent: "", field: "client_id", type_name: "string" };
-        self.world.text(Values::get().of(&place)?)
+        self.text(Values::get().of(&place)?)
+    }
+
+    /// Returns the bytes of a text; `None` for null.
+    fn text(&self, rule: &Json) -> Option<Vec<u8>> {
+        self.world.text(&self.varied("", self.world.resolve(rule)))
+    }
+
+    fn varied(&self, field: &str, usual: Json) -> Json {
+        self.variant.and_then(|variant| variant.of(&self.layout.name, field, &usual)).unwrap_or(usual)
     }
 
     fn rule(&self, step: &Step, parent: &str) -> Option<&'static Json> {
@@ -116,7 +151,12 @@ impl<'m> Maker<'m> {
         let field = &layout.fields[usize::from(step.field)];
         let (message, version) = (layout.name.as_str(), layout.version);
         let place = Place { message, version, parent, field: &field.name, type_name: &field.type_name };
-        self.failure.and_then(|failure| failure.of(&place)).or_else(|| Values::get().of(&place))
+        let special = match (self.failure, self.variant) {
+            (Some(failure), _) => failure.of(&place),
+            (None, Some(_)) => Variant::rule(&place),
+            (None, None) => None,
+        };
+        special.or_else(|| Values::get().of(&place))
     }
 
     /// Makes a structure. `parent` is the name of its field.
@@ -149,7 +189,7 @@ impl<'m> Maker<'m> {
                 // Of an array of structures, a rule can only say that it is null or empty.
                 match rule {
                     Some(Json::Null) if step.nullable => Value::Null,
-                    Some(rule) if element.op != Op::Struct => self.scalars(rule, &element),
+                    Some(rule) if element.op != Op::Struct => self.scalars(rule, &element, &field.name),
                     _ if element.op == Op::Struct && !is_empty => self.structures(&element, &field.name),
                     _ => Value::Array(Vec::new()),
                 }
@@ -161,7 +201,7 @@ impl<'m> Maker<'m> {
             },
             Op::Bytes => self.bytes(rule, field.format, step),
             _ => {
-                let value = rule.map(|rule| self.world.resolve(rule));
+                let value = rule.map(|rule| self.varied(&field.name, self.world.resolve(rule)));
                 value.and_then(|value| scalar(&value, step)).unwrap_or_else(|| default::value(layout, step))
             }
         }
@@ -169,7 +209,7 @@ impl<'m> Maker<'m> {
 
     /// Makes an array of numbers, strings or uuids: the elements of the rule's value, or one for each row of
     /// the table that it refers to.
-    fn scalars(&mut self, rule: &Json, element: &Step) -> Value {
+    fn scalars(&mut self, rule: &Json, element: &Step, name: &str) -> Value {
         let tables: Vec<&'static str> = self.world.new_table(rule).into_iter().collect();
         let first = self.world.resolve(rule);
         let elements = match first {
@@ -180,7 +220,9 @@ impl<'m> Maker<'m> {
                 indices.map(|index| self.world.at(&tables, index, |world| world.resolve(rule))).collect()
             }
         };
-        Value::Array(elements.iter().filter_map(|value| scalar(value, element)).collect())
+        Value::Array(
+            elements.into_iter().filter_map(|value| scalar(&self.varied(name, value), element)).collect(),
+        )
     }
 
     /// Makes an array of structures: one for each row of the tables that its fields refer to.
@@ -215,7 +257,7 @@ impl<'m> Maker<'m> {
         if let Ok(enclosed) = Enclosed::deserialize(rule) {
             return Value::Bytes(self.enclosed(&enclosed).unwrap_or_default());
         }
-        match self.world.text(rule) {
+        match self.text(rule) {
             Some(text) => Value::Bytes(hex_value(&text).unwrap_or(text)),
             None if step.nullable => Value::Null,
             None => Value::Bytes(Vec::new()),
@@ -230,7 +272,7 @@ impl<'m> Maker<'m> {
             _ => Direction::Response,
         };
         let version = self.catalogue.newest_stable(api);
-        let frame = frame(self.catalogue, direction, api.key, version, self.seed)?.ok()?;
+        let frame = frame_of(self.catalogue, (direction, api.key, version), self.seed, self.variant)?.ok()?;
         frame.get(4..).map(<[u8]>::to_vec)
     }
 
