@@ -23,7 +23,7 @@ use crate::render::capture::html::entry;
 use crate::render::log::LogPrinter;
 use crate::render::log::text::HEADING;
 use crate::render::message::html::Document;
-use crate::render::printer::{AboutFrame, Form, Printer};
+use crate::render::printer::{AboutFrame, Form, Printer, SKIPPED_BYTES};
 use crate::render::{Options, Theme};
 
 /// Converts an input to a self-contained HTML page. The input can have frames, a packet capture, a log segment,
@@ -154,7 +154,10 @@ impl Sink for Page<'_> {
         };
         self.report_limits(message.tree);
         let found = origin.found;
+        let is_skipped = found.about_skipped(printer.catalogue, origin.place.offset).is_some();
         let about = AboutFrame {
+            title: is_skipped.then(|| SKIPPED_BYTES.to_owned()),
+            is_leftover: is_skipped || found.is_rest,
             alternatives: alternatives(
                 printer.catalogue,
                 found.reason.candidates().get(1..).unwrap_or_default(),

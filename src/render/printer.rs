@@ -68,6 +68,9 @@ pub struct Printer<'p> {
     pub shown_docs: ShownDocs,
 }
 
+/// The [title](AboutFrame::title) of bytes that belong to no frame.
+pub const SKIPPED_BYTES: &str = "skipped bytes";
+
 /// Information about a frame that is not part of it.
 #[derive(Default, Debug)]
 pub struct AboutFrame {
@@ -89,6 +92,8 @@ pub struct AboutFrame {
     pub response_to: Option<u64>,
     /// Whether a repair is shown in its place that is only a guess.
     pub has_guessed_repair: bool,
+    /// Whether it is only bytes between frames, which have no number.
+    pub is_leftover: bool,
 }
 
 impl AboutFrame {
@@ -339,7 +344,7 @@ impl<'p> Printer<'p> {
     /// Writes the versions of an API.
     pub fn api(&self, out: &mut dyn Write, api: &Overview) -> io::Result<()> {
         match self.form.for_lists() {
-            ListForm::Text => catalogue::text::write_api(out, api, self.options.width, &self.theme),
+            ListForm::Text => catalogue::text::write_api(out, api, &self.options, &self.theme),
             ListForm::Json => catalogue::json::write_one(out, api),
         }
     }

@@ -16,33 +16,20 @@ fn all_apis_have_a_line() {
     let (printed, complaints, code) = apis(&[]);
     assert_eq!((complaints.as_str(), code), ("", 0));
     let lines: Vec<&str> = printed.lines().collect();
-    assert_eq!(lines.len(), 98);
+    assert_eq!(lines.len(), 101);
+    assert!(lines.iter().all(|line| line.len() <= 80));
     for (number, expected) in [
-        (0, "key  API                                    versions  flexible  headers  since   listeners"),
-        (1, "  0  Produce                                0-13      9+        2/1      0.8.0   broker"),
-        (
-            2,
-            "  1  Fetch                                  0-18      12+       2/1      0.8.0   broker, controller",
-        ),
-        (
-            5,
-            "  4  LeaderAndIsr                           0-7       4+        2/1      0.8.0   -                   removed in 4.0",
-        ),
-        (
-            18,
-            " 17  SaslHandshake                          0-1       -         1/0      0.10.0  broker, controller",
-        ),
-        (
-            19,
-            " 18  ApiVersions                            0-5       3+        2/0*     0.10.0  broker, controller",
-        ),
-        (
-            23,
-            " 22  InitProducerId                         0-6       2+        2/1      0.11.0  broker              v6 is unstable",
-        ),
-        (66, " 65  DescribeTransactions                   0         0+        2/1      3.0     broker"),
-        (96, "* ControlledShutdown v0 has no client id"),
-        (97, "* ApiVersions responses always have header v0, so that any client can read them"),
+        (0, "key  API                                    versions  flex  since   listeners"),
+        (1, "  0  Produce                                0-13      9+    0.8.0   broker"),
+        (2, "  1  Fetch                                  0-18      12+   0.8.0   both"),
+        (5, "  4  LeaderAndIsr                           0-7       4+    0.8.0   removed 4.0"),
+        (18, " 17  SaslHandshake                          0-1       -     0.10.0  both"),
+        (19, " 18  ApiVersions                            0-5       3+*   0.10.0  both"),
+        (53, " 52  Vote                                   0-2       0+    2.8     controller"),
+        (66, " 65  DescribeTransactions                   0         0+    3.0     broker"),
+        (98, "* ControlledShutdown v0 has no client id"),
+        (99, "* ApiVersions responses always have header v0, so that any client can read them"),
+        (100, "InitProducerId v6 is unstable."),
     ] {
         assert_eq!(lines[number], expected);
     }
@@ -131,12 +118,8 @@ fn definitions_of_a_user_are_listed_too() {
     let schemas = folder.to_str().unwrap();
     let (printed, _, _) = apis(&["--schemas", schemas]);
     let line = printed.lines().find(|line| line.contains("Pulse"));
-    assert_eq!(
-        line,
-        Some(
-            "1000  Pulse                                  0-1       1+        2/1      -       -                   v1 is unstable"
-        )
-    );
+    assert_eq!(line, Some("1000  Pulse                                  0-1       1+    -       -"));
+    assert!(printed.ends_with("\nPulse v1 is unstable.\n"));
     let expected = "\
 Pulse, API key 1000
 

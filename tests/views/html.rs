@@ -476,6 +476,27 @@ fn an_operator_browses_a_capture() {
 
 #[test]
 #[ignore = "needs Chromium and Node.js"]
+fn rows_have_the_numbers_of_their_frames_and_nothing_stays_out_of_view() {
+    let folder = tempfile::tempdir().unwrap();
+    let frame = fs::read(samples().join("metadata_request_v12.bin")).unwrap();
+    let input = folder.path().join("frames.bin");
+    fs::write(&input, [&b"no frame at all"[..], &frame, b"and none here either", &frame, &frame].concat())
+        .unwrap();
+    let input = input.to_str().unwrap();
+    for (name, arguments) in [
+        ("skipped", &[input][..]),
+        ("filtered", &["--message", "2,3", input]),
+        ("malformed", &["samples/metadata_response_v12_wrong_count.bin"]),
+        ("long", &["samples/produce_request_v11.bin"]),
+    ] {
+        fs::write(folder.path().join(format!("{name}.html")), page(arguments)).unwrap();
+    }
+    let steps = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/views/frames.mjs");
+    assert_eq!(Command::new("node").arg(steps).arg(folder.path()).run().ok(), "passed\n");
+}
+
+#[test]
+#[ignore = "needs Chromium and Node.js"]
 fn the_address_keeps_the_place_in_a_capture_and_in_a_report() {
     let (folder, capture) = (tempfile::tempdir().unwrap(), "samples/captures/java_errors.pcap");
     fs::write(folder.path().join("capture.html"), page(&[capture])).unwrap();

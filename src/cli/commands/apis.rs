@@ -5,15 +5,15 @@ use std::io::{BufWriter, Write};
 use crate::cli::arguments::options::{ColorArgs, SchemaArgs, format};
 use crate::cli::arguments::settings;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::terminal::streams::{Output, written};
+use crate::cli::terminal::streams::{Output, terminal, written};
 use kdissect::protocol::schema::Overview;
 use kdissect::render::Options;
 use kdissect::render::printer::{FORMATS, Form, Printer};
 
 const LEGEND: &str = "\
 versions   all versions supported by any release since 0.8
-flexible   first version with compact lengths and tagged fields
-headers    header versions of request and response; the list shows those of the newest version
+flex       first flexible version, with compact lengths and tagged fields
+headers    header versions of request and response
 since      first release that enables a version by default
 listeners  listeners that serve the API";
 
@@ -42,7 +42,7 @@ pub struct ApisArgs {
 /// If the API is unknown, or the user's definitions cannot be read.
 pub fn run(args: &ApisArgs) -> Result<Outcome, Error> {
     let catalogue = settings::catalogue(&args.schemas)?;
-    let options = Options { width: settings::width(), ..Options::default() };
+    let options = Options { width: settings::width(), fit: terminal().is_some(), ..Options::default() };
     let printer = Printer::new(catalogue, args.format, options, settings::theme(&args.color));
     let mut out = BufWriter::new(Output::show(!args.color.no_pager));
     let result = match &args.api {

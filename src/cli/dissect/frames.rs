@@ -165,6 +165,7 @@ impl<'a> Surroundings<'a> for FilePrinter<'_, 'a> {
             hints: hint.into_iter().chain(found.unmatched.clone()).chain(parts).collect(),
             response_to: found.response_to,
             has_guessed_repair: examined.repaired.is_some() && !is_confirmed,
+            is_leftover: found.is_rest,
             ..AboutFrame::default()
         };
         if frame.diagnosis.is_some() || !frame.tree.diagnostics.is_empty() {

@@ -5,7 +5,7 @@ use std::io;
 use super::Presenter;
 use kdissect::capture::diagnosis::Diagnosis;
 use kdissect::capture::{FrameOrigin, Message};
-use kdissect::render::printer::{AboutFrame, Form};
+use kdissect::render::printer::{AboutFrame, Form, SKIPPED_BYTES};
 
 impl Presenter<'_> {
     /// Shows skipped bytes if `is_wanted`, and reports them in any case. `headline` says where they are.
@@ -32,7 +32,9 @@ impl Presenter<'_> {
         if !printer.has_blocks() {
             let about = AboutFrame {
                 is_first: self.is_first(),
+                title: Some(SKIPPED_BYTES.to_owned()),
                 doubts: vec![headline.to_owned()],
+                is_leftover: true,
                 ..AboutFrame::default()
             };
             self.remark(origin.input, headline)?;

@@ -3,6 +3,8 @@
 use std::io::{self, Write};
 
 use crate::protocol::schema::{Overview, VersionOverview};
+use crate::render::Options;
+use crate::render::message::repair::wrapped;
 use crate::render::table::{Cell, Table};
 use crate::render::theme::{Role, Text, Theme};
 use crate::support::escape;
@@ -10,12 +12,22 @@ use crate::support::escape;
 /// The placeholder for empty cells.
 const NOTHING: &str = "-";
 
-/// Writes all APIs, one per line.
+/// The lines below the list of APIs. They say what it has no room for.
+const LEGEND: [&str; 2] = [
+    "flex: the first flexible version. both: on brokers and on controllers.",
+    "Request and response headers are v2 and v1 if flexible, otherwise v1 and v0.",
+];
+
+/// The maximum width of the columns before the change of a version.
+const BEFORE_CHANGE: usize = 45;
+
+/// Writes all APIs, one per line of at most 80 columns.
 ///
 /// # Errors
 /// If `out` cannot be written to.
 pub(crate) fn write_apis(out: &mut dyn Write, apis: &[Overview], theme: &Theme) -> io::Result<()> {
-    let mut table = Table::new(["key", "API", "versions", "flexible", "headers", "since", "listeners", ""]);
+    let mut table = Table::new(["key", "API", "versions", "flex", "since", "listeners"]);
+    let mut unstable = Vec::new();
     let mut reasons: Vec<&str> = Vec::new();
     for api in apis {
         let exceptions = api.versions.iter().filter_map(|version| version.header_reason);
@@ -23,32 +35,41 @@ pub(crate) fn write_apis(out: &mut dyn Write, apis: &[Overview], theme: &Theme) 
         reasons.extend(exceptions);
         reasons.dedup();
         let exception = if reasons.len() > before { "*" } else { "" };
-        let newest = api.versions.last();
+        if let Some(newest) = api.versions.last().filter(|newest| newest.unstable) {
+            unstable.push(format!("{} v{} is unstable.", escape::line(&api.name), newest.version));
+        }
         table.push([
             Cell::right(api.key.to_string()),
             Cell::of(Role::Heading, &api.name),
             Cell::plain(api.range().to_string()),
-            Cell::plain(api.flexible_from.map_or(NOTHING.to_owned(), |version| format!("{version}+"))),
-            Cell::plain(newest.map_or(NOTHING.to_owned(), |newest| headers(newest) + exception)),
+            Cell::plain(
+                api.flexible_from.map_or(NOTHING.to_owned(), |version| format!("{version}+")) + exception,
+            ),
             Cell::plain(api.first_release.unwrap_or(NOTHING).to_owned()),
-            Cell::plain(if api.listeners.is_empty() { NOTHING.to_owned() } else { api.listeners.join(", ") }),
-            Cell::of(Role::Note, &marks(api)),
+            listeners(api),
         ]);
     }
     out.write_all(&table.text(theme))?;
     let mut text = Text::new();
-    for reason in reasons {
-        theme.paint(&mut text, Role::Doc, &format!("* {reason}"));
+    let exceptions = reasons.iter().map(|reason| format!("* {reason}"));
+    for line in LEGEND.map(str::to_owned).into_iter().chain(exceptions).chain(unstable) {
+        theme.paint(&mut text, Role::Doc, &line);
         text.push(b'\n');
     }
     theme.write(out, &text)
 }
 
-/// Writes an API: its purpose, and one line per version. `width` is the width of text in columns.
+/// Writes an API: its purpose, and one line per version. On a terminal, a long change takes several.
 ///
 /// # Errors
 /// If `out` cannot be written to.
-pub(crate) fn write_api(out: &mut dyn Write, api: &Overview, width: usize, theme: &Theme) -> io::Result<()> {
+pub(crate) fn write_api(
+    out: &mut dyn Write,
+    api: &Overview,
+    options: &Options,
+    theme: &Theme,
+) -> io::Result<()> {
+    let width = options.width;
     let mut text = Text::new();
     theme.paint(&mut text, Role::Heading, &format!("{}, API key {}", api.name, api.key));
     text.push(b'\n');
@@ -73,15 +94,27 @@ pub(crate) fn write_api(out: &mut dyn Write, api: &Overview, width: usize, theme
         reasons.extend(version.header_reason);
         reasons.dedup();
         let exception = if version.header_reason.is_some() { "*" } else { "" };
+        let mut change = vec![version.change.unwrap_or(NOTHING).to_owned()];
+        let mut marks = version_marks(version);
+        if options.fit {
+            if !marks.is_empty() {
+                change.push(format!("({})", std::mem::take(&mut marks)));
+            }
+            change = wrapped(&change.join(" "), width.saturating_sub(BEFORE_CHANGE));
+        }
+        let mut change = change.into_iter();
         table.push([
             Cell::right(version.version.to_string()),
             Cell::plain(version.first_release.unwrap_or(NOTHING).to_owned()),
             Cell::of(Role::Note, version.dropped_in.filter(|_| api.removed_in.is_none()).unwrap_or_default()),
             Cell::plain(if version.flexible { "yes" } else { "no" }.to_owned()),
             Cell::plain(headers(version) + exception),
-            Cell::plain(version.change.unwrap_or(NOTHING).to_owned()),
-            Cell::of(Role::Note, &version_marks(version)),
+            Cell::plain(change.next().unwrap_or_default()),
+            Cell::of(Role::Note, &marks),
         ]);
+        table.extend(
+            change.map(|line| ["", "", "", "", "", &line, ""].map(|text| Cell::plain(text.to_owned()))),
+        );
     }
     theme.write(out, &text)?;
     out.write_all(&table.text(theme))?;
@@ -98,11 +131,14 @@ fn headers(version: &VersionOverview) -> String {
     format!("{}/{}", version.request_header, version.response_header)
 }
 
-fn marks(api: &Overview) -> String {
-    let removed = api.removed_in.map(|release| format!("removed in {release}"));
-    let newest = api.versions.last().filter(|newest| newest.unstable);
-    let unstable = newest.map(|newest| format!("v{} is unstable", newest.version));
-    removed.into_iter().chain(unstable).collect::<Vec<_>>().join(", ")
+fn listeners(api: &Overview) -> Cell {
+    let has = |name: &str| api.listeners.iter().any(|listener| *listener == name);
+    match api.removed_in {
+        Some(release) => Cell::of(Role::Note, &format!("removed {release}")),
+        None if api.listeners.is_empty() => Cell::plain(NOTHING.to_owned()),
+        None if has("broker") && has("controller") => Cell::plain("both".to_owned()),
+        None => Cell::plain(api.listeners.join(", ")),
+    }
 }
 
 fn version_marks(version: &VersionOverview) -> String {

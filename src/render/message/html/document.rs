@@ -127,8 +127,8 @@ struct State {
     budget: Budget,
     /// The markup after the messages. `None` if they are part of another file, and must be written at once.
     end: Option<String>,
-    /// The number of messages so far.
-    messages: u64,
+    /// The number of the last message.
+    last_number: u64,
     /// The number of bytes of text for browsers without JavaScript.
     plain: usize,
     /// The number of bytes of explanations.
@@ -185,10 +185,12 @@ impl Document {
         if view.tree.has_next_section() {
             state.budget.report_limit("the page omits some fields of a large message", "--max-nodes");
         }
-        state.messages += 1;
-        if entry.number == 0 {
-            entry.number = state.messages;
+        if entry.leftover {
+            entry.number = state.last_number;
+        } else if entry.number == 0 {
+            entry.number = entry.number_in_input.unwrap_or(0).max(state.last_number + 1);
         }
+        state.last_number = entry.number;
         entry.add_diagnosis(view, self.is_in_site)?;
         entry.notes = Vec::from_iter(entry.notes.iter().map(|note| self.for_reader(note)));
         let least = if entry.error { EXPLAINED_EACH } else { 0 };

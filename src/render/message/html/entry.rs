@@ -23,6 +23,9 @@ const REPAIRED: &str = "repaired: the highlighted bytes are the correction";
 pub struct ListedMessage {
     /// The number, from 1. 0 for the next one of the document.
     pub number: u64,
+    /// Whether it is only bytes between frames. Its `number` is that of the entry before it, and is not shown.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub leftover: bool,
     /// The API and version.
     pub name: String,
     /// The heading of the message's own view.
@@ -36,7 +39,7 @@ pub struct ListedMessage {
     /// The number of its request, as the input counts them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub response_to: Option<u64>,
-    /// The number of a frame in the input. A page counts only the frames that it has.
+    /// The number of a frame in the input. That in the page is greater if parts of log files come before it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub number_in_input: Option<u64>,
     /// The name of the API, to filter by.
@@ -105,9 +108,11 @@ impl ListedMessage {
         }
         let api = heading.api_key.map(|key| view.catalogue.api_name(key).to_string());
         let name = api.as_ref().zip(heading.api_version).map(|(api, version)| format!("{api} v{version}"));
+        let own_title = if about.is_leftover { about.title.as_ref() } else { None };
         ListedMessage {
-            name: name.unwrap_or_else(|| page::name(view)),
-            title: title(view),
+            leftover: about.is_leftover,
+            name: own_title.cloned().or(name).unwrap_or_else(|| page::name(view)),
+            title: own_title.cloned().unwrap_or_else(|| title(view)),
             notes: if is_repaired(view) { notes_of_repaired(about) } else { notes },
             response_to: about.response_to,
             number_in_input: Some(view.number),

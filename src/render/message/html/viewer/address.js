@@ -6,7 +6,7 @@ const CHOICES = /\?(?=(?:api|client|connection|text|errors|view|sort|scroll)=)/;
 /** The number of the message, the path of the field, and the choices of the list. Each can be missing. */
 const readAddress = (hash) => {
   const [place, query = ""] = hash.slice(1).split(CHOICES);
-  const [, number, encoded] = /^(?:(\d+)(?::|$))?(.*)$/s.exec(place);
+  const [, number, encoded] = /^(?:(\d+(?:\.\d+)?)(?::|$))?(.*)$/s.exec(place);
   let field = encoded;
   try {
     field = decodeURIComponent(encoded);

@@ -13,9 +13,13 @@ const unpack = async (base64) => {
 
 /** Reads the list. `load` of an entry gives its data and explanations; only one pack of them stays in memory. */
 const readEntries = async () => {
+  let lastNumber = 0;
   const add = (row, newWords, load) => {
     for (const word of JSON.parse(newWords)) words.push(word);
     const entry = { ...JSON.parse(row), load };
+    // Bytes between frames get a fraction between the numbers of those, for the address and for sorting.
+    if (entry.leftover) entry.number = (lastNumber + entry.number + 1) / 2;
+    lastNumber = entry.number ?? lastNumber;
     if (entry.remark === undefined) entries.push(entry);
     // Remarks on log files are branches of a tree.
     else for (const line of entry.remark.split("\n")) entries.push({ remark: line.replace("+-- ", "") });

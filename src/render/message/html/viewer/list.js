@@ -2,7 +2,7 @@
 
 /** The columns: name, key, greatest width in rem, and the text of a message. */
 const LIST_COLUMNS = [
-  ["#", "number", 5, (entry) => entry.number],
+  ["#", "number", 5, (entry) => (entry.leftover ? "" : entry.number)],
   ["time", "time", 16, (entry) => entry.time],
   ["conn", "connection", 4, (entry) => entry.connection],
   ["client", "client", 10, (entry) => entry.client],
@@ -192,10 +192,10 @@ class List {
     this.shown = isAll ? entries : entries.filter(matches);
     // A sequence diagram makes sense only in the order of the capture.
     this.shown = this.isSequence ? this.shown.filter((entry) => entry.ends) : this.order.apply(this.shown);
-    const count = isAll ? this.messages.length : this.shown.length;
-    this.status.textContent = isAll ? counted(count, this.noun) : `${count} of ${counted(this.messages.length, this.noun)}`;
+    const countOf = (some) => some.filter((entry) => !entry.leftover).length, all = counted(countOf(this.messages), this.noun);
+    this.status.textContent = isAll ? all : `${countOf(this.shown)} of ${all}`;
     if (!this.inValues.isDone) this.status.append(", searching \u2026");
-    this.advice.hidden = !text || count > 0 || !(this.inValues.isDone || EXPRESSION.test(text));
+    this.advice.hidden = !text || this.shown.length > 0 || !(this.inValues.isDone || EXPRESSION.test(text));
     this.diagramButton?.setAttribute("aria-pressed", String(this.isSequence));
     this.table.classList.toggle("sequence", this.isSequence);
     this.table.setAttribute("aria-rowcount", this.shown.length + 1);
@@ -314,7 +314,8 @@ class List {
     if (this.selected >= 0 && !this.isAtTop) this.rows.reveal(this.selected);
     this.mark();
     const isFilteredOut = entry?.number !== undefined && this.selected < 0;
-    this.filteredOut.textContent = isFilteredOut ? `The filter hides ${this.noun} ${entry.number}, which is open below.` : "";
+    const name = entry?.leftover ? "the row" : `${this.noun} ${entry?.number}`;
+    this.filteredOut.textContent = isFilteredOut ? `The filter hides ${name}, which is open below.` : "";
   }
 
   onkey(event) {

@@ -30,7 +30,25 @@ const diagnosisOf = (text) => element("pre.diagnosis", { tabindex: 0 }, ...text.
   return element(isMistake ? "b.wrong" : isCorrection ? "b.repaired" : "span", {}, `${line}\n`);
 }));
 
+/** Gives a diagnosis a button that shows all of it, while it does not fit. Many browsers hide their scroll bars. */
+const expandable = (diagnosis) => {
+  const button = element("button", { type: "button", "aria-expanded": "false", hidden: true });
+  const box = element("div.diagnosis-box", {}, diagnosis, button);
+  const update = () => {
+    const isWhole = box.classList.contains("whole");
+    button.hidden = !isWhole && diagnosis.scrollHeight <= diagnosis.clientHeight + 1 && diagnosis.scrollWidth <= diagnosis.clientWidth + 1;
+    button.textContent = isWhole ? "\u25b4 Show less" : `\u25be Show all ${counted(diagnosis.childElementCount, "line")}`;
+    button.setAttribute("aria-expanded", String(isWhole));
+  };
+  button.addEventListener("click", () => {
+    box.classList.toggle("whole");
+    update();
+  });
+  new ResizeObserver(update).observe(diagnosis);
+  return box;
+};
+
 const articleOf = (entry, panes) => element("article.opened", { "aria-labelledby": "opened" },
   element("header", {}, element("h2", { id: "opened" }, entry.title), partnerLink(entry), ...findingLinks(entry)),
   ...(entry.notes ?? []).map((note) => element("p.remark", {}, note)),
-  entry.diagnosis && diagnosisOf(entry.diagnosis), panes.element);
+  entry.diagnosis && expandable(diagnosisOf(entry.diagnosis)), panes.element);

@@ -20,7 +20,7 @@ class Panes {
     this.tree = new Tree(message, {
       onpoint: (index) => {
         this.point(index);
-        if (index >= 0) this.grid.reveal(this.range(index));
+        this.grid.reveal(this.range(index < 0 ? this.selected : index));
       },
       onselect: (index) => this.selectLine(index),
       onenter: () => this.grid.element.focus(),
