@@ -26,6 +26,13 @@ const made = (tag, properties, ...children) => {
   const subjectOf = (query) => query.trim().toLowerCase()
     .replace(/^(what(['\u2019]?s| is| are| does)|which) (an? |the )?(?=-?[a-z0-9])/, "").replace(/(?<=[a-z0-9]) mean\??$/, "");
 
+  /**
+   * A line of a log without its level, which a process id or a time can follow: `ERROR 1 --- [main]`. In a question
+   * that ends in it, such as `ERROR 35`, the number is a code.
+   */
+  const withoutLevel = (query) => (/^\D*\d+( mean)?\W*$/i.test(query) && !query.includes("---") ? query
+    : query.replace(/\bERR(OR)?(?=:?\s+\d)/g, "").replace(/\berr(or)?(?=:?\s+\d+(\s+(---|\[)|[-/:.]\d))/gi, ""));
+
   /** The kinds of the entries with a number that is alone, or follows a word such as "error" anywhere in a sentence. */
   const numberedKinds = (subject) => {
     const [, alone] = /^#?(-?\d+)\??$/.exec(subject) ?? [];
@@ -35,11 +42,11 @@ const made = (tag, properties, ...children) => {
     return number ? [`${isApi ? "API" : "error"} ${Number(number)}`] : [];
   };
 
-  /** A test for the entry that a query identifies: by its code or key, or by an exception or an error's name anywhere in a pasted line. */
-  const identifies = (subject) => {
-    const kinds = numberedKinds(subject), names = (subject.match(/\w+(exception|error)\b|[a-z]+(_[a-z]+)+/g) ?? []).map(errorStem);
-    return ({ group, kind, name, text }) => kinds.includes(kind) || (group === "error"
-      && errorStems(name, text).some((stem, place) => names.includes(stem) || (place > 0 && stem === plain(subject))));
+  /** A test for the errors that a query names, also by their exceptions, anywhere in a pasted line. */
+  const namesError = (subject) => {
+    const names = (subject.match(/\w+(exception|error)\b|[a-z]+(_[a-z]+)+/g) ?? []).map(errorStem);
+    return ({ group, name, text }) => group === "error"
+      && errorStems(name, text).some((stem, place) => names.includes(stem) || (place > 0 && stem === plain(subject)));
   };
 
   /** The request or response with a name such as `FetchResponse v12`, as a part of the page of its API or version. */
@@ -62,14 +69,16 @@ const made = (tag, properties, ...children) => {
   /** The entries that match: by name before by prose, and things before their many fields and versions. */
   const find = (all, query) => {
     const subject = subjectOf(query), words = subject.match(/(?<![a-z0-9])-\d+|[a-z0-9]+/g);
-    const isIdentified = identifies(subject);
+    const isNamed = namesError(subject), kinds = numberedKinds(subjectOf(withoutLevel(query)));
     const bare = words.join(""), abbreviation = new RegExp(`\\b${bare.toUpperCase()}\\b`);
     const beginning = (word) => new RegExp(`(?<![a-z0-9])${word}${/^-?\d+$/.test(word) ? "(?!\\d)" : ""}`, "i");
     const whole = words.map(beginning), stems = words.map(stem).map(beginning);
     const term = beginning(words.map(stem).join("[a-z]*[ -]"));
     const rank = (entry) => {
       const isDetail = entry.group === "field" || entry.group === "version";
-      if (isIdentified(entry)) return 0;
+      if (isNamed(entry)) return 0;
+      // A line of a log has many numbers, and few of them are codes.
+      if (kinds.includes(entry.kind)) return 0.5;
       if (entry.bare === bare) return isDetail ? 2 : 0;
       if (/[a-z]/.test(bare)) {
         if (entry.group === "glossary" && (term.test(entry.name) || abbreviation.test(entry.text))) return 1;
