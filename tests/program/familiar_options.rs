@@ -16,6 +16,8 @@ fn familiar_options_give_what_our_own_give() {
         ("stats --json -r CAPTURE", "stats --format json CAPTURE"),
         ("export -T json -r CAPTURE", "export --format ndjson CAPTURE"),
         ("diff -r FRAME -r FRAME -T text", "diff FRAME FRAME"),
+        ("-s 0 -l 52 FRAME FRAME", "--skip 0 --length 52 FRAME FRAME"),
+        ("list -l1KiB FRAME", "list --length 1024 FRAME"),
         ("errors 6 --json", "errors 6 --format json"),
         // The value of an option is no option.
         ("list --grep --json CAPTURE", "list --grep=--json CAPTURE"),
@@ -26,6 +28,21 @@ fn familiar_options_give_what_our_own_give() {
         ["apis -r FRAME", "errors -Y request", "man --json", "FRAME -r", "-- -r FRAME", "-r list FRAME"]
     {
         assert_eq!(run(line).status, 2, "{line}");
+    }
+}
+
+#[test]
+fn a_number_that_other_programs_read_differently_is_refused() {
+    for option in ["-s", "-l"] {
+        for (number, advice) in
+            [("2b", "0x2b"), ("2B", "0x2B"), ("1e3", "0x1e3"), ("1kB", "KiB"), ("1MB", "KiB")]
+        {
+            let ran = run(&format!("{option} {number} FRAME"));
+            assert!(ran.status == 2 && ran.errors.contains(advice), "{ran:?}");
+        }
+    }
+    for number in ["0x34", "1k", "1K", "1MiB"] {
+        assert_eq!(run(&format!("-l {number} FRAME")).status, 0, "{number}");
     }
 }
 

@@ -137,6 +137,99 @@ fn a_tip_is_given_only_for_files_that_it_works_with() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
+fn a_suggested_command_succeeds_and_uses_each_of_its_options() {
+    let desk = Desk::new();
+    fs::copy(samples().join("captures/java_transactions.pcap"), desk.0.path().join("t.pcap")).unwrap();
+    let frame = fs::read(desk.0.path().join("f.bin")).unwrap();
+    fs::write(desk.0.path().join("two.bin"), frame.repeat(2)).unwrap();
+    // The parts of a tip are separated by two spaces. Without any one of its options, the output must change.
+    for (mistake, expected) in [
+        ("records t.pcap", "list  --records  t.pcap"),
+        ("show records t.pcap", "list  --records  t.pcap"),
+        ("t.pcap --records", "list  --records  t.pcap"),
+        ("--records t.pcap", "list  --records  t.pcap"),
+        ("--records --first 1 t.pcap", "list  --records  --first 1  t.pcap"),
+        ("partitions f.bin", "list  --partitions  f.bin"),
+        ("records none f.bin --view tree", ""),
+        ("list -t orders c.pcap", "list  --topic orders  c.pcap"),
+        ("list -t r c.pcap", "list  --time relative  c.pcap"),
+        ("-n 81 two.bin", "--length 81  two.bin"),
+        ("list -n81 two.bin", "list  --length 81  two.bin"),
+        ("-n 1 c.pcap", "--first 1  c.pcap"),
+        ("-r c.pcap -Y kafka -T fields -e kafka.client_id", "list  --fields kafka.client_id  c.pcap"),
+        (
+            "-n -r c.pcap -Y request -T fields -e time -e ip.src -e api -e size -e client_id -E separator=,",
+            "list  --fields time,ip.src,api,size,client_id  c.pcap  --where request  --format csv",
+        ),
+        ("-T fields -e key orders-0", "list  --fields key  orders-0"),
+        ("--by transaction t.pcap", "stats  --by transactional-id  t.pcap"),
+    ] {
+        let tips = desk.follow_tips(mistake);
+        if expected.is_empty() {
+            assert!(tips.len() == 1 && !tips[0].contains("list"), "{mistake}: {tips:?}");
+            continue;
+        }
+        let parts = Vec::from_iter(expected.split("  "));
+        assert_eq!(tips, [format!("kdissect {}", parts.join(" "))], "{mistake}");
+        let output = desk.run(&tips[0]).ok();
+        for option in parts.iter().filter(|part| part.starts_with('-')) {
+            assert_ne!(desk.run(&tips[0].replace(option, "")).text(), output, "{mistake}: {option}");
+        }
+    }
+}
+
+#[test]
+fn no_tip_leads_to_an_option_that_does_not_fit() {
+    let desk = Desk::new();
+    for (mistake, wrong) in [
+        ("-c 8 f.bin", "--first"),
+        ("check -n 8 f.bin", "--first"),
+        ("-c 8 --hex 0000", "--first"),
+        ("-n 8 c.pcap", "--length"),
+        ("-n 8 -", "--first"),
+        ("-n 8 orders-0", "--first"),
+        ("--records ful c.pcap", "list"),
+        ("partitions orders-0", "try:"),
+        ("-T fields -e no.such.field c.pcap", "try:"),
+        ("-s 4 --search x c.pcap", "try:"),
+        ("stats --by api+ledg c.pcap", "ledger"),
+    ] {
+        let ran = desk.run(&format!("kdissect {mistake}"));
+        assert!(ran.status == 2 && !ran.errors.contains(wrong), "{mistake}: {}", ran.errors);
+    }
+    for name in ["transaction", "transactions", "txn", "api+transaction"] {
+        let errors = desk.run(&format!("kdissect stats --by {name} c.pcap")).errors;
+        assert!(errors.contains("did you mean transactional-id?"), "{errors}");
+    }
+    assert_eq!(
+        desk.follow_tips("-l -n -s 0 -i eth0 port 9093"),
+        ["tcpdump -i eth0 -U -w - port 9093 | kdissect -"]
+    );
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+#[ignore = "needs script"]
+fn a_terminal_gets_whole_words_and_a_command_that_can_be_copied() {
+    use crate::common::terminal::Terminal;
+
+    let desk = Desk::new();
+    for mistake in [
+        "records c.pcap --where 'size > 100' --client-id some-client-with-a-long-name",
+        "-T fields -e client_id -e api c.pcap --where 'size > 100' --requests",
+    ] {
+        let line = format!("cd '{}' && NO_COLOR=1 \"$KDISSECT\" {mistake}", desk.0.path().display());
+        let sent = Terminal::run(&line, 60).end().sent.replace('\r', "");
+        let advice = sent.split_once(" try:").unwrap().1.split("\n\n").next().unwrap();
+        assert!(sent.lines().all(|line| line.len() <= 60) && advice.contains("\\\n"), "{sent}");
+        assert_eq!(desk.run(advice).ok(), desk.run(&desk.follow_tips(mistake)[0]).ok());
+    }
+    let sent = Terminal::run("\"$KDISSECT\" apis Fetch --no-pager --color never", 80).end().sent;
+    assert!(sent.lines().all(|line| line.len() <= 80) && sent.contains("KIP-13"), "{sent}");
+}
+
+#[test]
 fn a_tip_never_answers_another_question() {
     let desk = Desk::new();
     for mistake in [

@@ -16,7 +16,7 @@ pub struct RangeArgs {
     pub skip: Option<usize>,
 
     /// Read only N bytes of each input, after those of --skip
-    #[arg(long, value_name = "N", value_parser = length)]
+    #[arg(short, long, value_name = "N", value_parser = length)]
     pub length: Option<usize>,
 }
 
@@ -38,8 +38,22 @@ fn offset(text: &str) -> Result<usize, String> {
         None if text.len() > 1 && text.starts_with('0') => {
             Err("write a hex number with 0x, and a decimal one without leading zeros".to_owned())
         }
+        // As a size, 2b would be 2 bytes, and 1e3 a thousand.
+        None if text.bytes().all(|byte| byte.is_ascii_hexdigit()) && text.contains(char::is_alphabetic) => {
+            Err(format!("write a hex number with 0x: 0x{text}"))
+        }
+        None if has_decimal_unit(text) => {
+            Err("programs differ in what this unit means; write the number of bytes, or use KiB, MiB or GiB"
+                .to_owned())
+        }
         None => size(text),
     }
+}
+
+/// Whether a size ends in a unit such as kB, which is 1,000 bytes to other programs, or in a hex digit.
+fn has_decimal_unit(text: &str) -> bool {
+    let text = text.trim_end().to_ascii_lowercase();
+    text.starts_with(char::is_numeric) && text.ends_with(['b', 'e']) && !text.ends_with("ib")
 }
 
 fn length(text: &str) -> Result<usize, String> {

@@ -3,7 +3,7 @@
 use super::similar_names::did_you_mean;
 use crate::cli::account::RunAccount;
 use crate::cli::commands::stats::tables_with_heading;
-use crate::cli::terminal::streams::{say, terminal};
+use crate::cli::terminal::streams::{say_advice, terminal};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::corrections::{Correction, Question, Term};
@@ -105,9 +105,9 @@ pub fn correct(
         None => format!("use {}", escape::line(&names.join(" and "))),
     };
     let note = format!("{}; {advice}", escape::line(&reasons.join("; ")));
-    // A wrapped command could not be copied.
+    // The account would wrap the command like prose, and it could not be copied.
     if terminal().is_some() || !account.add_reason(note.clone()) {
-        say(format!("note: {note}"));
+        say_advice(format!("note: {note}"));
     }
 }
 

@@ -21,7 +21,7 @@ const PROGRAM_OPTIONS: [(&str, &str); 11] = [
     ("response", "Treat the frames as responses"),
     ("api", "API of responses that come without their requests"),
     ("api-version", "API version of such responses"),
-    ("view", "page, tree, compact, table, bytes, sizes and others"),
+    ("view", "page, tree, compact, annotated, table, bytes, sizes"),
     ("at", "Explain one field, by its offset or its name"),
     ("repair", "Show a malformed message as it was meant"),
     ("format", "text (default), json, html, svg and others"),

@@ -21,8 +21,8 @@ use crate::cli::exit::{self, Outcome};
 use crate::cli::output::output_files;
 use crate::cli::output::replacement::ReplacementRules;
 use crate::cli::terminal::colors::has_colors;
-use crate::cli::terminal::pager;
-use crate::cli::terminal::streams::{Output, forbid_styles, say, tip, write_error, written};
+use crate::cli::terminal::streams::{Output, forbid_styles, say_advice, tip, write_error, written};
+use crate::cli::terminal::{pager, tips};
 use crate::cli::{budget, commands};
 use kdissect::support::escape;
 
@@ -68,7 +68,7 @@ pub fn arguments() -> Result<(Args, ReplacementRules), ExitCode> {
 pub fn advise(message: &str) {
     show_examples();
     if let Some(advice) = guesses::after_failure(&words(&Args::command()), message) {
-        say(format!("hint: {advice}"));
+        say_advice(format!("hint: {advice}"));
     }
 }
 
@@ -122,7 +122,7 @@ fn with_advice(mut error: Error, arguments: &[OsString]) -> Error {
         for kind in [ContextKind::SuggestedArg, ContextKind::SuggestedValue, ContextKind::Usage] {
             error.remove(kind);
         }
-        let advice = escape::line(&advice).into_owned();
+        let advice = tips::fitted(&advice, "  tip: ".len());
         error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![advice.into()]));
     }
     error

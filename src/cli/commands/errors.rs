@@ -50,7 +50,7 @@ pub fn run(args: &ErrorsArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let catalogue = Catalogue::embedded();
     let options = Options { width: settings::width(), ..Options::default() };
     let printer = Printer::new(&catalogue, args.format, options, settings::theme(&args.color));
-    let mut out = BufWriter::new(Output::plain());
+    let mut out = BufWriter::new(Output::show(!args.color.no_pager));
     let mut outcome = Outcome::Fine;
     let result = match args.error.as_deref() {
         None => printer.errors(&mut out, ErrorCode::all()),

@@ -5,7 +5,7 @@ mod tables;
 
 use clap::ValueEnum;
 
-pub use tables::{has_table, tables_with_heading, usual_tables};
+pub use tables::{has_table, table_meant_by, tables_with_heading, usual_tables};
 
 use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::inputs::selectors::Task;

@@ -58,7 +58,7 @@ pub fn run(args: &TypesArgs) -> Result<Outcome, Error> {
     let catalogue = Catalogue::embedded();
     let options = Options { width: settings::width(), ..Options::default() };
     let printer = Printer::new(&catalogue, args.format, options, settings::theme(&args.color));
-    let mut out = BufWriter::new(Output::plain());
+    let mut out = BufWriter::new(Output::show(!args.color.no_pager));
     // A term can have several words.
     let name = (!args.name.is_empty()).then(|| args.name.join(" "));
     let result = match (args.value.as_deref(), name.as_deref()) {

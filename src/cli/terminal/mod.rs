@@ -7,3 +7,4 @@ pub mod pager;
 pub mod progress;
 pub mod screen;
 pub mod streams;
+pub mod tips;

@@ -10,7 +10,7 @@ use std::io::{self, IsTerminal, Stdout, Write};
 use std::num::NonZeroU16;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
-use super::{pager, screen};
+use super::{pager, screen, tips};
 use crate::cli::arguments::secrets;
 use crate::cli::exit::Error;
 use crate::cli::network;
@@ -52,8 +52,13 @@ pub fn say_wrapped(message: impl Display) {
 /// Gives a tip beside a successful answer. Only a person wants one, so it needs a terminal.
 pub fn tip(text: impl Display) {
     if io::stderr().is_terminal() {
-        say_wrapped(format!("hint: {text}"));
+        say_advice(format!("hint: {text}"));
     }
+}
+
+/// Like [`say_wrapped`], for a sentence with a command or a file name that the user may copy.
+pub fn say_advice(message: impl Display) {
+    say_escaped(&tips::fitted(&message.to_string(), "kdissect: ".len()));
 }
 
 fn say_escaped(message: &str) {

@@ -111,6 +111,18 @@ fn leaving_the_pager_early_is_no_error() {
 
 #[test]
 #[ignore = "needs script"]
+fn long_lists_of_the_reference_are_paged() {
+    let folder = prepared("reference");
+    for (command, word) in [("errors", "NOT_COORDINATOR"), ("types", "varint")] {
+        let (shown, _) = in_terminal(&folder, (80, 5), &[command], &[KEEPS], "");
+        let paged = std::fs::read_to_string(folder.join("paged.txt")).unwrap();
+        assert!(paged.contains(word) && !shown.contains(word), "{command}");
+        assert!(in_terminal(&folder, (80, 5), &[command, "--no-pager"], &[KEEPS], "").0.contains(word));
+    }
+}
+
+#[test]
+#[ignore = "needs script"]
 fn without_a_pager_there_is_still_output() {
     let folder = prepared("missing");
     for (name, value) in [("PAGER", "no-such-pager"), ("PAGER", ""), ("PAGER", "cat"), ("TERM", "dumb")] {

@@ -8,7 +8,7 @@ use clap::{ArgMatches, FromArgMatches};
 
 use crate::cli::arguments::filter::{FilterArgs, MessageArgs};
 use crate::cli::arguments::options::{InputArgs, OutputArgs};
-use crate::cli::arguments::word_roles::CommandLine;
+use crate::cli::arguments::word_roles::{CommandLine, Role, Word, option};
 use crate::cli::dissect::check_format_of_logs;
 use crate::cli::inputs::pasted_text::{TEXT_HEAD, shows_packets};
 use crate::cli::inputs::rows::{has_records, log_file};
@@ -16,6 +16,8 @@ use crate::cli::inputs::selectors::{InputKind, Selectors, Task};
 use kdissect::capture::file::recognize;
 use kdissect::input::log::files_in;
 use kdissect::protocol::layout::Catalogue;
+use kdissect::query::expression::Names;
+use kdissect::query::rows::Table;
 
 /// `None` if the file is missing or unreadable, or a pipe, which can only be read once.
 fn kind_of(path: &Path) -> Option<InputKind> {
@@ -39,7 +41,29 @@ fn kind_of(path: &Path) -> Option<InputKind> {
 /// The kinds of the files of a line, as far as they are known.
 pub(super) fn kinds_of(line: &CommandLine<'_>) -> Vec<InputKind> {
     let files = line.words.iter().filter(|word| word.is_for_file());
-    files.filter_map(|word| kind_of(Path::new(&word.text))).collect()
+    // Standard input can be redirected from a file.
+    files
+        .filter_map(|word| kind_of(Path::new(if word.text == "-" { "/dev/stdin" } else { &word.text })))
+        .collect()
+}
+
+/// Whether the input of a line is known to be frames.
+pub(super) fn has_frames(line: &CommandLine<'_>) -> bool {
+    let kinds = kinds_of(line);
+    if kinds.is_empty() {
+        return has(line, &["--hex", "--base64"]) || line.words.iter().any(|word| is_of_range(line, word));
+    }
+    kinds.iter().all(|kind| *kind == InputKind::Frames)
+}
+
+/// Whether a word is `--skip` or `--length` in any spelling, or the value of one.
+pub(super) fn is_of_range(line: &CommandLine<'_>, word: &Word<'_>) -> bool {
+    let argument = match word.role {
+        Role::Option => option(line.command, &word.text),
+        Role::Value(argument) => Some(argument),
+        _ => None,
+    };
+    argument.is_some_and(|argument| matches!(argument.get_id().as_str(), "skip" | "length"))
 }
 
 /// Whether a line can work with its files. `matches` is what clap has made of it.
@@ -51,7 +75,9 @@ pub(super) fn takes_its_files(line: &CommandLine<'_>, matches: &ArgMatches, cata
         let copies_captures = line.has("keylog");
         return kinds.iter().all(|kind| *kind == InputKind::Capture || !copies_captures && !kind.is_log());
     };
-    if !kinds.iter().all(|kind| own_options_fit(line, own, *kind)) {
+    if !kinds.iter().all(|kind| own_options_fit(line, own, *kind))
+        || !has_its_columns(line, &kinds, catalogue)
+    {
         return false;
     }
     let filter = if line.has("expression") { FilterArgs::from_arg_matches(own).ok() } else { None };
@@ -72,6 +98,8 @@ pub(super) fn takes_its_files(line: &CommandLine<'_>, matches: &ArgMatches, cata
 /// Whether the options that only this command has allow an input of a kind.
 fn own_options_fit(line: &CommandLine<'_>, matches: &ArgMatches, kind: InputKind) -> bool {
     match line.name {
+        _ if kind != InputKind::Frames && line.words.iter().any(|word| is_of_range(line, word)) => false,
+        "list" => !(kind.is_log() && has(line, &["--partitions", "mermaid"])),
         // Whether a log file can be drawn depends on its size.
         "" if kind.is_log() => OutputArgs::from_arg_matches(matches)
             .is_ok_and(|output| !output.format.is_picture() && check_format_of_logs(&output).is_ok()),
@@ -80,6 +108,25 @@ fn own_options_fit(line: &CommandLine<'_>, matches: &ArgMatches, kind: InputKind
         "diff" => kind == InputKind::Capture || !has(line, &["--message"]),
         _ => true,
     }
+}
+
+/// Whether the rows of a list have all that `--fields` names.
+fn has_its_columns(line: &CommandLine<'_>, kinds: &[InputKind], catalogue: &Catalogue) -> bool {
+    if line.name != "list" {
+        return true;
+    }
+    let are_segments = kinds.contains(&InputKind::Records);
+    let tables = if are_segments || has(line, &["--records"]) {
+        vec![Table::Records.names_in_list()]
+    } else if has(line, &["--partitions"]) {
+        vec![Table::Partitions.names_in_list()]
+    } else {
+        Vec::new()
+    };
+    let names = Names::new(catalogue).in_tables(&tables).in_segments(are_segments);
+    values(line, "fields")
+        .flat_map(|list| list.split(','))
+        .all(|name| names.column(name, &mut Vec::new()).is_ok())
 }
 
 /// Whether a line has one of these words.

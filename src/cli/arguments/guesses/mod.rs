@@ -1,10 +1,11 @@
 //! Finds the right command for a command line that has failed.
 //!
 //! `operands` handles words that are not files, and `options` the options and values that a command does not have.
-//! Both look up a word in clap's definitions and in those of the protocol. `working` and `files` check what
+//! `lists` has the questions that `list` answers. They look up a word in clap's definitions and in those of the protocol. `working` and `files` check what
 //! they suggest.
 
 mod files;
+mod lists;
 mod making;
 mod operands;
 mod options;
@@ -25,12 +26,18 @@ const MOST_MISSING_FILES: usize = 4;
 /// Advice for arguments that clap has rejected.
 pub fn after_usage_error(arguments: &[OsString]) -> Option<String> {
     let program = Args::command();
-    let guess = Guess { line: CommandLine::read(&program, arguments), program: &program };
+    let guess =
+        Guess { line: CommandLine::read(&program, &without_line_buffering(arguments)), program: &program };
+    // The names of fields would count as missing files.
+    if let Some(advice) = guess.as_fields() {
+        return Some(advice);
+    }
     if guess.missing_files().count() > MOST_MISSING_FILES {
         return guess.as_bytes();
     }
     guess
         .as_making()
+        .or_else(|| guess.as_rows())
         .or_else(|| guess.misplaced_command())
         .or_else(|| guess.wrong_option())
         .or_else(|| guess.surplus_operand())
@@ -43,7 +50,19 @@ pub fn after_failure(arguments: &[OsString], message: &str) -> Option<String> {
     if guess.missing_files().count() > MOST_MISSING_FILES {
         return guess.as_bytes();
     }
-    guess.as_making().or_else(|| guess.misplaced_command()).or_else(|| guess.wrong_operand(message))
+    guess
+        .as_making()
+        .or_else(|| guess.as_rows())
+        .or_else(|| guess.misplaced_command())
+        .or_else(|| guess.wrong_operand(message))
+}
+
+/// Leaves out the `-l` of tcpdump and tshark, which has no number. As `--length`, it would take the next word.
+fn without_line_buffering(arguments: &[OsString]) -> Vec<OsString> {
+    let is_number = |word: &OsString| word.as_encoded_bytes().first().is_some_and(u8::is_ascii_digit);
+    let is_kept =
+        |index: &usize| arguments[*index] != "-l" || arguments.get(index + 1).is_some_and(is_number);
+    (0..arguments.len()).filter(is_kept).map(|index| arguments[index].clone()).collect()
 }
 
 /// A command line that has failed.

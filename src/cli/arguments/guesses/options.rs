@@ -5,7 +5,7 @@ use std::path::Path;
 
 use clap::{Arg, Command};
 
-use super::files::{has, kinds_of, values};
+use super::files::{has, has_frames, is_of_range, kinds_of, values};
 use super::operands::exists;
 use super::working::{can_be_shown, help};
 use super::{Guess, quoted, shown};
@@ -17,7 +17,7 @@ use kdissect::protocol::layout::Catalogue;
 use kdissect::query::expression::Query;
 
 /// The names that other programs have for an option. The empty name stands for a file, which needs no option.
-const SYNONYMS: [(&str, &[&str]); 10] = [
+const SYNONYMS: [(&str, &[&str]); 11] = [
     ("", &["--file", "--pcap", "--read", "-i"]),
     ("--where", &["--filter", "--query"]),
     ("--grep", &["--search", "--find", "--contains"]),
@@ -30,8 +30,13 @@ const SYNONYMS: [(&str, &[&str]); 10] = [
     ),
     ("--sort", &["--sort-by", "--order", "--order-by"]),
     ("--api", &["--api-key"]),
+    ("--topic", &["-t"]),
     ("--at", &["--offset", "--path"]),
 ];
+
+/// The values of tshark's `-t` that are hardly the name of a topic, with those of `--time`.
+const TIME_FORMATS: [(&str, &str); 4] =
+    [("ad", "absolute"), ("ud", "absolute"), ("r", "relative"), ("dd", "delta")];
 
 /// The options with which other programs write packets to a file.
 const WRITING: [&str; 3] = ["-w", "--write", "--save"];
@@ -86,8 +91,12 @@ impl Guess<'_> {
             .commands()
             .filter(|(_, command)| option(command, name).is_some_and(|found| !found.is_hide_set()));
         let owners = Vec::from_iter(owners.map(|(command, _)| (command, self.words())));
-        let mut advice =
-            self.as_interface(place).or_else(|| self.as_count(place)).or_else(|| self.synonym(place));
+        let mut advice = (place..self.line.words.len())
+            .find_map(|later| self.as_interface(later))
+            .or_else(|| self.as_count(place))
+            .or_else(|| self.as_length(place))
+            .or_else(|| self.as_time_format(place))
+            .or_else(|| self.synonym(place));
         // A value speaks against a flag: `--partition 3` does not mean `--partitions`.
         if !is_near(|option| option.get_action().takes_values()) && owners.is_empty() {
             advice = advice.or_else(|| self.as_condition(bare, place));
@@ -169,7 +178,9 @@ impl Guess<'_> {
     fn as_interface(&self, place: usize) -> Option<String> {
         let [option, interface, ..] = &self.line.words[place..] else { return None };
         let is_interface = interface.is_operand() && !exists(&interface.text);
-        if !matches!(option.text.as_str(), "-i" | "--interface") || !is_interface {
+        if !matches!((option.role, option.text.as_str()), (Role::Unknown, "-i" | "--interface"))
+            || !is_interface
+        {
             return None;
         }
         let (mut filter, mut options) = (Vec::new(), Vec::new());
@@ -178,6 +189,8 @@ impl Guess<'_> {
             let follows_unknown = index > 0 && matches!(self.line.words[index - 1].role, Role::Unknown);
             match word.role {
                 Role::Unknown => {}
+                // That is tcpdump's snap length.
+                _ if is_of_range(&self.line, word) => {}
                 Role::Option | Role::Value(_) => options.push(text),
                 Role::Operand(_) if index == place + 1 => {}
                 Role::Operand(_) if begins_packet_filter(text) => filter.push(text),
@@ -221,11 +234,43 @@ impl Guess<'_> {
         Some(format!("to count messages, try: {}", self.working_or_help("stats", &words)))
     }
 
+    /// The `-n` of hexdump and hexyl, which counts bytes.
+    fn as_length(&self, place: usize) -> Option<String> {
+        let joined = self.line.words[place].text.strip_prefix("-n")?;
+        // A pipe cannot be looked at. Those who pipe packets know -n as a flag, without a number.
+        let is_piped =
+            self.line.name.is_empty() && has(&self.line, &["-"]) && kinds_of(&self.line).is_empty();
+        let counts_bytes = self.line.has("length") && (has_frames(&self.line) || is_piped);
+        if !counts_bytes || !joined.bytes().all(|byte| byte.is_ascii_digit()) {
+            return None;
+        }
+        let own: &[&str] = if joined.is_empty() { &["--length"] } else { &["--length", joined] };
+        let advice = self.with_options(&["--length"], &self.replaced(place..=place, own));
+        Some(if self.line.has("top") {
+            format!("--top limits the lines; to limit the bytes, {advice}")
+        } else {
+            advice
+        })
+    }
+
+    /// tshark's `-t ad`.
+    fn as_time_format(&self, place: usize) -> Option<String> {
+        let [typed, value, ..] = &self.line.words[place..] else { return None };
+        let (_, own) = TIME_FORMATS.iter().find(|(name, _)| typed.text == "-t" && *name == value.text)?;
+        let words = self.replaced(place..=place + 1, &["--time", own]);
+        let is_shown = option(self.line.command, "--time").is_some_and(|time| !time.is_hide_set());
+        is_shown.then(|| self.with_options(&["--time", own], &words))
+    }
+
     fn synonym(&self, place: usize) -> Option<String> {
         let typed = self.line.words[place].text.as_str();
         let (mut name, _) = *SYNONYMS.iter().find(|(_, synonyms)| synonyms.contains(&typed))?;
         if name == "--first" && self.limits_result(typed) {
             name = "--top";
+        }
+        // To the programs that dump bytes, these are numbers of bytes or of columns.
+        if name == "--first" && matches!(typed, "-n" | "-c") && has_frames(&self.line) {
+            return None;
         }
         if name.is_empty() {
             let line = self.working_or_help(self.line.name, &self.replaced(place..=place, &[]));
@@ -240,7 +285,12 @@ impl Guess<'_> {
         if typed == "--offset" && !has_number {
             return Some(format!("use {name} with a number (see `{}`)", help(self.line.name)));
         }
-        Some(self.with_options(&[name], &self.replaced(place..=place, &[name])))
+        let words = self.replaced(place..=place, &[name]);
+        // Most filters are for messages, and log files have none.
+        if kinds_of(&self.line).iter().any(|kind| kind.is_log()) {
+            return Some(format!("try: {}", self.working(self.line.name, &words)?));
+        }
+        Some(self.with_options(&[name], &words))
     }
 
     /// Whether a limit is meant for the lines of a result. That of tcpdump is for the input, if the result is the same.
@@ -276,7 +326,7 @@ impl Guess<'_> {
     }
 
     /// Whether a command with these words answers the question of the command that was typed.
-    fn keeps_question(&self, command: &str, words: &[&str]) -> bool {
+    pub(super) fn keeps_question(&self, command: &str, words: &[&str]) -> bool {
         if command == self.line.name {
             return true;
         }

@@ -32,6 +32,8 @@ impl Guess<'_> {
                 completed.extend(as_filter(&line, &word.text, &catalogue)?);
             } else if is_valid(&line, word, &catalogue) {
                 completed.push(word.text.clone());
+            } else if word.is_value_of("by") {
+                completed.push(stats::table_meant_by(&word.text)?);
             } else {
                 return None;
             }

@@ -50,6 +50,21 @@ pub fn has_table(name: &str, catalogue: &Catalogue) -> bool {
     table_named(name).is_some() || are_names(name, Names::new(catalogue))
 }
 
+/// The only table whose name begins with a word or its singular, as `transactional-id` does with `transactions`.
+pub fn table_meant_by(word: &str) -> Option<String> {
+    /// Shorter words begin a name by chance.
+    const LEAST: usize = 4;
+    let word = bare(word);
+    let start =
+        if matches!(&*word, "txn" | "txns" | "tx") { "transaction" } else { word.trim_end_matches('s') };
+    let mut tables = table_names();
+    tables.retain(|table| start.len() >= LEAST && bare(table.get_name()).starts_with(start));
+    match &tables[..] {
+        [table] => Some(table.get_name().to_owned()),
+        _ => None,
+    }
+}
+
 pub(super) fn are_names(table: &str, names: Names<'_>) -> bool {
     keys_in(table).all(|key| names.column(key, &mut Vec::new()).is_ok())
 }
@@ -67,15 +82,18 @@ pub(super) fn keys_in(table: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-fn key(name: &str, names: Names<'_>) -> Result<Column, Error> {
+/// Looks up a name to group by. If it `is_alone`, a built-in table could take its place.
+fn key(name: &str, names: Names<'_>, is_alone: bool) -> Result<Column, Error> {
     let mut notes = Vec::new();
     let column = names.column(name, &mut notes).map_err(|error| {
         let tables = table_names();
         let mut known: Vec<&str> = vocabulary::names().filter(|known| bare(known) != bare(name)).collect();
         known.extend(tables.iter().map(PossibleValue::get_name));
         // The error for the name itself suggests properties.
-        let table =
+        let similar =
             nearest(name, known).filter(|nearest| tables.iter().any(|table| table.get_name() == *nearest));
+        let table = table_meant_by(name).or(similar.map(str::to_owned));
+        let table = table.filter(|table| is_alone || are_names(table, names));
         let reason = match table {
             _ if table_named(name).is_some() => {
                 "this built-in table cannot be used with +, --partitions, --records or log segments"
@@ -118,7 +136,10 @@ impl StatsArgs {
                 (Some(table), None) => choice.kinds.push(table),
                 _ if choice.groupings.iter().any(|grouping| grouping.name == name.trim()) => {}
                 _ => {
-                    let keys = keys_in(name).map(|name| key(name, names)).collect::<Result<Vec<_>, _>>()?;
+                    let is_alone = list.is_none() && keys_in(name).count() == 1;
+                    let keys = keys_in(name)
+                        .map(|name| key(name, names, is_alone))
+                        .collect::<Result<Vec<_>, _>>()?;
                     choice.groupings.push(Grouping::new(name.trim(), &keys, list, filter));
                 }
             }
