@@ -143,7 +143,7 @@ impl<'m> Maker<'m> {
     }
 
     fn varied(&self, field: &str, usual: Json) -> Json {
-        self.variant.and_then(|variant| variant.of(&self.layout.name, field, &usual)).unwrap_or(usual)
+        self.variant.and_then(|variant| variant.of(field, &usual)).unwrap_or(usual)
     }
 
     fn rule(&self, step: &Step, parent: &str) -> Option<&'static Json> {

@@ -31,9 +31,6 @@ struct VariantRules {
 struct NameRule {
     words: Vec<String>,
     others: Vec<String>,
-    /// The messages that it applies to; all if empty.
-    #[serde(default)]
-    messages: Vec<String>,
     #[serde(default, rename = "why")]
     _why: IgnoredAny,
 }
@@ -74,10 +71,10 @@ impl Variant {
         Exception::first(&VariantRules::get().exceptions, place)
     }
 
-    /// Returns the value that a field of a message has in place of its usual one.
-    pub fn of(self, message: &str, field: &str, usual: &Json) -> Option<Json> {
+    /// Returns the value that a field has in place of its usual one.
+    pub fn of(self, field: &str, usual: &Json) -> Option<Json> {
         match usual {
-            Json::String(text) => self.id(text).or_else(|| self.name(message, text)).map(Json::from),
+            Json::String(text) => self.id(text).or_else(|| self.name(text)).map(Json::from),
             _ => self.number(field, usual.as_i64()?).map(Json::from),
         }
     }
@@ -99,11 +96,9 @@ impl Variant {
         Some(URL_SAFE_NO_PAD.encode(id))
     }
 
-    fn name(self, message: &str, text: &str) -> Option<String> {
+    fn name(self, text: &str) -> Option<String> {
         let VariantRules { suffixes, names, .. } = VariantRules::get();
-        let applies =
-            |rule: &&NameRule| rule.messages.is_empty() || rule.messages.iter().any(|one| one == message);
-        names.iter().filter(applies).find_map(|rule| {
+        names.iter().find_map(|rule| {
             let place = rule.words.iter().position(|word| text.contains(word))?;
             let first = self.random(&rule.words.concat()).u32(..) as usize % rule.others.len();
             let other = &rule.others[(first + place) % rule.others.len()];
