@@ -256,6 +256,22 @@ fn a_refusal_is_blamed_on_whoever_has_sent_it() {
 }
 
 #[test]
+fn an_error_that_a_broker_has_sent_too_is_not_the_relays_own() {
+    for code_of_broker in [87, 10] {
+        let mut script = known_relay();
+        let request = write_of("bills", "split");
+        let [of_broker, of_relay] = [code_of_broker, 87].map(|code| acknowledgment(&"bills".into(), code));
+        script.say(CHAINED, Some("relay"), PRODUCE, 900, &request);
+        script.say(CHAINED, None, PRODUCE, 900, &of_broker);
+        script.milliseconds += 5000;
+        script.say(FIRST, Some("shop"), PRODUCE, 5, &write_of("bills", "not JSON"));
+        script.say(FIRST, None, PRODUCE, 5, &of_relay);
+        let text = script.output(&["check"]);
+        assert_eq!(text.contains("rejected the request itself"), code_of_broker != 87, "{text}");
+    }
+}
+
+#[test]
 fn a_dropped_write_without_acks_is_not_retried() {
     for acks in [0, -1] {
         let mut script = known_relay();

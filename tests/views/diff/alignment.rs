@@ -231,8 +231,17 @@ fn per_run_skips_chance_but_no_setting_and_no_broken_rule() {
             json!({"acks": 1, "timeoutMs": ms, "topicData": [{"name": "orders", "partitionData": partitions}]}),
         )
     };
+    let commit = |text: &str| {
+        let topics = json!([{"name": "orders", "partitions": [{"committedMetadata": text}]}]);
+        message("OffsetCommit", 8, json!({"groupId": "billing", "topics": topics}))
+    };
+    let end = |epoch: i16| message("EndTxn", 3, json!({"transactionalId": "pay", "producerEpoch": epoch}));
     let now = 1_700_000_000_000;
     for (a, b, status) in [
+        (commit(&first), commit(&second), 0),
+        (commit(&first), commit("by hand"), 1),
+        (end(3), end(4), 0),
+        (write(1500, now), write(1500, 900_000_000_000), 1),
         (session(81), session(92), 0),
         (session(81), session(0), 1),
         (reason(&first), reason(&second), 0),

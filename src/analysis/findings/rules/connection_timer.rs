@@ -266,6 +266,20 @@ mod tests {
     }
 
     #[test]
+    fn a_silent_long_poll_can_meet_an_idle_timeout() {
+        let polls = checked()
+            .repeat(3, 100, |talk, number| {
+                talk.metadata(50000 + number, "10.0.0.2", &[]);
+                talk.request(50000 + number, "Fetch", 11, &[int("MaxWaitMs", 20_000), int("MinBytes", 1)]);
+                talk.wait(7000);
+                talk.reset(50000 + number, false);
+            })
+            .repeat(1, 0, |talk, _| talk.metadata(50099, "10.0.0.2", &[]));
+        assert!(polls.action("connection-timer").contains("idle timeout"));
+        assert!(!busy(&[7, 7, 7]).action("connection-timer").contains("idle timeout"));
+    }
+
+    #[test]
     fn connections_that_end_together_are_no_timer() {
         let mut talk = checked();
         (50000..50004).for_each(|port| talk.metadata(port, "10.0.0.2", &[]));
