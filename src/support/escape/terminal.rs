@@ -36,11 +36,12 @@ impl TerminalFilter {
         let (mut out, mut rest) = (String::with_capacity(self.held.len()), &self.held[..]);
         while !rest.is_empty() && (is_end || !is_unfinished(rest)) {
             let passing = match rest {
-                [b' '..=b'~' | b'\n' | b'\t', ..] | [b'\r', b'\n', ..] => Some(1),
+                [first, ..] if is_text(first) => Some(rest.iter().take_while(|byte| is_text(byte)).count()),
+                [b'\r', b'\n', ..] => Some(1),
                 _ => style_len(rest).filter(|_| self.has_styles),
             };
             let len = if let Some(len) = passing {
-                out.extend(rest[..len].iter().copied().map(char::from));
+                out.push_str(str::from_utf8(&rest[..len]).expect("only ASCII passes"));
                 len
             } else if let Some(letter) = first_letter(rest) {
                 push(&mut out, letter);
@@ -54,6 +55,11 @@ impl TerminalFilter {
         self.held = rest.to_vec();
         out
     }
+}
+
+/// Whether a byte passes whatever follows it.
+fn is_text(byte: &u8) -> bool {
+    matches!(byte, b' '..=b'~' | b'\n' | b'\t')
 }
 
 fn first_letter(bytes: &[u8]) -> Option<char> {
