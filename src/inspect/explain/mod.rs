@@ -21,7 +21,7 @@ use crate::protocol::decode::Heading;
 use crate::protocol::decode::records::SetBase;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::{Data, Tree};
-use paths::{Ancestor, Paths};
+use paths::Paths;
 
 /// The explanation of a node.
 ///
@@ -86,17 +86,21 @@ impl<'t> Explainer<'t> {
     /// Returns the path of the node at `index`, such as `Topics[0].Name`. Every node has its own, except for
     /// diagnostics, which have that of their container.
     pub fn path(&mut self, index: usize) -> String {
+        self.borrow_path(index).to_owned()
+    }
+
+    /// Returns the [path](Explainer::path) without a copy.
+    pub(crate) fn borrow_path(&mut self, index: usize) -> &str {
         self.paths.go_to(index);
         self.paths.path()
     }
 
     /// Returns the path of the compressed node that the bytes of the node at `index` were decompressed from;
     /// `None` if they are in the frame.
-    pub fn source(&mut self, index: usize) -> Option<String> {
+    pub fn source(&mut self, index: usize) -> Option<&str> {
         let buffer = self.tree.buffer_at(self.tree.nodes[index].start())?;
         self.paths.go_to(index);
-        let compressed = |ancestor: &&Ancestor<'_>| ancestor.index == buffer.node as usize;
-        self.paths.ancestors().iter().find(compressed).map(|ancestor| ancestor.path.clone())
+        self.paths.path_of_ancestor(buffer.node as usize)
     }
 
     /// Explains the node at `index`.

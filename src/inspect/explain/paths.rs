@@ -1,6 +1,8 @@
 //! The paths of nodes. In contrast to [`FieldPath`](crate::protocol::tree::FieldPath), which names fields, every node has
 //! a path of its own, including lengths and tags.
 
+use std::ops::Range;
+
 use crate::protocol::layout::{Flags, Kind, Node};
 use crate::protocol::tree::Tree;
 
@@ -9,24 +11,28 @@ use crate::protocol::tree::Tree;
 pub(super) struct Paths<'t> {
     tree: &'t Tree,
     node: usize,
-    ancestors: Vec<Ancestor<'t>>,
+    ancestors: Vec<Ancestor>,
+    /// The paths of the ancestors, one after the other, and then that of the current node.
+    texts: String,
+    /// For one ancestor after the other, the number of previous children by name, except for array elements.
+    seen: Vec<(&'t str, usize)>,
 }
 
-/// An ancestor of the current node.
-pub(super) struct Ancestor<'t> {
+/// An ancestor of the current node. Its paths are ranges of [`Paths::texts`].
+pub(super) struct Ancestor {
     pub index: usize,
     /// The index of the node after its subtree.
     end: usize,
-    pub path: String,
+    path: Range<usize>,
     /// The path that the names of its children are appended to.
-    inner: String,
+    inner: Range<usize>,
     /// The path that the name of a tagged field is appended to, for a tag and its container: that of the
     /// structure.
-    outer: Option<String>,
+    outer: Option<Range<usize>>,
     /// The number of array elements before the current node.
     elements: usize,
-    /// The number of previous children by name, except for array elements.
-    seen: Vec<(&'t str, usize)>,
+    /// Where its children begin in [`Paths::seen`].
+    first_seen: usize,
 }
 
 /// The name under which tags are counted.
@@ -36,22 +42,22 @@ const ENTRIES: &str = "entry";
 
 impl<'t> Paths<'t> {
     pub fn new(tree: &'t Tree) -> Paths<'t> {
-        Paths { tree, node: 0, ancestors: Vec::new() }
+        Paths { tree, node: 0, ancestors: Vec::new(), texts: String::new(), seen: Vec::new() }
     }
 
     /// The ancestors of the current node, the message first.
-    pub fn ancestors(&self) -> &[Ancestor<'t>] {
+    pub fn ancestors(&self) -> &[Ancestor] {
         &self.ancestors
     }
 
     /// Moves to the node at `index`.
     pub fn go_to(&mut self, index: usize) {
         if index < self.node {
-            (self.node, self.ancestors) = (0, Vec::new());
+            *self = Paths::new(self.tree);
         }
         loop {
-            while self.ancestors.last().is_some_and(|ancestor| ancestor.end <= self.node) {
-                self.ancestors.pop();
+            while let Some(left) = self.ancestors.pop_if(|ancestor| ancestor.end <= self.node) {
+                self.seen.truncate(left.first_seen);
             }
             if self.node >= index {
                 return;
@@ -70,9 +76,9 @@ impl<'t> Paths<'t> {
     /// Makes the current node an ancestor.
     fn enter(&mut self, end: usize) {
         let node = &self.tree.nodes[self.node];
-        let path = self.path();
+        let path = self.write_path();
         let parent = self.ancestors.last();
-        let around = || parent.map_or_else(String::new, |parent| parent.inner.clone());
+        let around = || parent.map_or(0..0, |parent| parent.inner.clone());
         let inner = match node.kind() {
             Kind::Message | Kind::Frame | Kind::Header | Kind::Body => around(),
             // A message of Protocol Buffers has a type, but no name.
@@ -84,9 +90,9 @@ impl<'t> Paths<'t> {
             Kind::Tag => parent.and_then(|parent| parent.outer.clone()),
             _ => None,
         };
-        let (elements, seen) = (0, Vec::new());
         self.count();
-        self.ancestors.push(Ancestor { index: self.node, end, path, inner, outer, elements, seen });
+        let first_seen = self.seen.len();
+        self.ancestors.push(Ancestor { index: self.node, end, path, inner, outer, elements: 0, first_seen });
     }
 
     /// Counts the current node as a child of its parent, for the paths of the next ones.
@@ -101,9 +107,9 @@ impl<'t> Paths<'t> {
         if let Some(fold) = tree.fold(self.node).filter(|_| node.kind() == Kind::Folded) {
             // Entries and tags are the only children that can be repeated in most containers.
             let name = if fold.last_batch.is_some() { ENTRIES } else { TAGS };
-            return add(&mut parent.seen, name, (fold.siblings - fold.elements) as usize);
+            return add(&mut self.seen, parent.first_seen, name, (fold.siblings - fold.elements) as usize);
         }
-        add(&mut parent.seen, counted_name(tree, node), 1);
+        add(&mut self.seen, parent.first_seen, counted_name(tree, node), 1);
     }
 
     fn name(&self, node: &Node) -> &'t str {
@@ -111,32 +117,63 @@ impl<'t> Paths<'t> {
     }
 
     /// The path of the current node.
-    pub fn path(&self) -> String {
-        let Some(parent) = self.ancestors.last() else { return String::new() };
-        let node = &self.tree.nodes[self.node];
-        let counted = counted_name(self.tree, node);
-        let before = || parent.seen.iter().find(|(name, _)| *name == counted).map_or(0, |(_, count)| *count);
-        let index = |place: usize| if place == 0 { String::new() } else { format!("[{place}]") };
-        match node.kind() {
-            Kind::Diagnostic => parent.path.clone(),
-            Kind::Folded => join(&parent.inner, "folded") + &index(parent.elements),
-            Kind::Record => element(&join(&parent.inner, "Record"), parent.elements),
-            Kind::Tag | Kind::UnknownTag => element(&parent.inner, before()),
+    pub fn path(&mut self) -> &str {
+        let path = self.write_path();
+        &self.texts[path]
+    }
+
+    /// The path of the ancestor that is the node at `index`.
+    pub fn path_of_ancestor(&self, index: usize) -> Option<&str> {
+        let ancestor = self.ancestors.iter().find(|ancestor| ancestor.index == index)?;
+        Some(&self.texts[ancestor.path.clone()])
+    }
+
+    /// Writes the path of the current node after that of its parent, and returns its range.
+    fn write_path(&mut self) -> Range<usize> {
+        let Some(parent) = self.ancestors.last() else { return 0..0 };
+        let tree = self.tree;
+        let node = &tree.nodes[self.node];
+        let before = || {
+            let counted = counted_name(tree, node);
+            let siblings = &self.seen[parent.first_seen..];
+            siblings.iter().find(|(name, _)| *name == counted).map_or(0, |(_, count)| *count)
+        };
+        let unless_first = |place: usize| if place == 0 { None } else { Some(place) };
+        let (around, name, index) = match node.kind() {
+            Kind::Diagnostic => (&parent.path, None, None),
+            Kind::Folded => (&parent.inner, Some("folded"), unless_first(parent.elements)),
+            Kind::Record => (&parent.inner, Some("Record"), Some(parent.elements)),
+            Kind::Tag | Kind::UnknownTag => (&parent.inner, None, Some(before())),
             // The header and the body both have some.
-            Kind::TaggedFields if self.tree.nodes[parent.index].kind() == Kind::Header => {
-                join(&parent.path, self.name(node))
+            Kind::TaggedFields if tree.nodes[parent.index].kind() == Kind::Header => {
+                (&parent.path, Some(self.name(node)), None)
             }
-            _ if node.flags().contains(Flags::ELEMENT) => element(&parent.inner, parent.elements),
+            _ if node.flags().contains(Flags::ELEMENT) => (&parent.inner, None, Some(parent.elements)),
             _ => {
-                let field = self.tree.field_of(node);
+                let field = tree.field_of(node);
                 let name = if field.name.is_empty() { &*field.type_name } else { &*field.name };
-                let tag = &self.tree.nodes[parent.index];
+                let tag = &tree.nodes[parent.index];
                 let is_value =
                     tag.kind() == Kind::Tag && (tag.layout(), tag.field()) == (node.layout(), node.field());
                 let around = parent.outer.as_ref().filter(|_| is_value).unwrap_or(&parent.inner);
-                join(around, name) + &index(before())
+                (around, Some(name), unless_first(before()))
             }
+        };
+        let texts = &mut self.texts;
+        texts.truncate(parent.path.end);
+        texts.extend_from_within(around.clone());
+        if let Some(name) = name {
+            if !around.is_empty() {
+                texts.push('.');
+            }
+            texts.push_str(name);
         }
+        if let Some(index) = index {
+            texts.push('[');
+            texts.push_str(itoa::Buffer::new().format(index));
+            texts.push(']');
+        }
+        parent.path.end..texts.len()
     }
 }
 
@@ -149,17 +186,10 @@ fn counted_name<'t>(tree: &'t Tree, node: &Node) -> &'t str {
     }
 }
 
-fn add<'t>(seen: &mut Vec<(&'t str, usize)>, name: &'t str, number: usize) {
-    match seen.iter_mut().find(|(known, _)| *known == name) {
+/// Counts children of a name among those from `first` on.
+fn add<'t>(seen: &mut Vec<(&'t str, usize)>, first: usize, name: &'t str, number: usize) {
+    match seen[first..].iter_mut().find(|(known, _)| *known == name) {
         Some((_, count)) => *count += number,
         None => seen.push((name, number)),
     }
-}
-
-fn join(path: &str, name: &str) -> String {
-    if path.is_empty() { name.to_owned() } else { [path, ".", name].concat() }
-}
-
-fn element(path: &str, index: usize) -> String {
-    [path, "[", itoa::Buffer::new().format(index), "]"].concat()
 }

@@ -79,7 +79,7 @@ impl Place {
         let mut paths = Paths::new(tree);
         tree.section().map(move |index| {
             paths.go_to(index);
-            paths.path()
+            paths.path().to_owned()
         })
     }
 }

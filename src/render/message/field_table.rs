@@ -212,8 +212,8 @@ impl Table<'_> {
         self.cell(text, value, layout.doc, &row.line.summary, None);
         wrap(text, 0, self.room, below);
 
-        let doc = if self.options.docs == Docs::Full { row.line.long_remark() } else { String::new() };
-        if !doc.is_empty() && doc != *row.value {
+        let doc = if self.options.docs == Docs::Full { row.line.long_remark() } else { Cow::Borrowed("") };
+        if !doc.is_empty() && *doc != *row.value {
             text.push(b'\n');
             let begin = text.len();
             text.copy(below, 0..below.len());

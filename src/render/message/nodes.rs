@@ -1,10 +1,11 @@
 //! The nodes of a message as JSON, one object per line, for editors and viewers. `docs/nodes.schema.json`
 //! describes the objects.
 
-use std::io::{self, Write};
+use std::borrow::Cow;
+use std::io::{self, BufWriter, IntoInnerError, Write};
 
 use super::explanation::secrets_in;
-use super::tree::parts::{Line, Lines, line_of};
+use super::tree::parts::{Extras, Line, Lines, line_of};
 use crate::inspect::diagnostics::{DiagnosticTexts, note_text};
 use crate::inspect::explain::{Explainer, Explanation, Subjects};
 use crate::protocol::codec::{hex, primitive};
@@ -19,9 +20,16 @@ use crate::support::value_text::{ValuePart, ValueText};
 /// # Errors
 /// If `out` cannot be written to.
 pub fn write_nodes(out: &mut dyn Write, view: View<'_>) -> io::Result<()> {
-    let mut writer = NodeWriter::new(view, out);
+    // Each value is a small write, which takes longer if the type of the output is unknown.
+    let mut buffered = BufWriter::new(out);
+    let mut writer = NodeWriter::new(view, &mut buffered);
     let options = Options { by_section: true, ..Options::default() };
-    Lines::new(view, &options, None).try_for_each(|line| writer.node(&line, None))
+    let mut lines = Lines::new(View { has_labels: false, ..view }, &options, None).with_only(Extras::DOC);
+    let mut line = Line::default();
+    while lines.read(&mut line) {
+        writer.node(&line, None)?;
+    }
+    buffered.into_inner().map(drop).map_err(IntoInnerError::into_error)
 }
 
 /// Writes a node with its explanation.
@@ -61,7 +69,6 @@ impl<'v, W: Write> NodeWriter<'v, W> {
         if node.kind() == Kind::Diagnostic {
             return Ok(());
         }
-        let (path, source) = (self.explainer.path(index), self.explainer.source(index));
         let start = match tree.buffer_at(node.start()) {
             Some(buffer) => buffer.place_of(node.start()).into(),
             None => tree.origin + u64::from(node.start()),
@@ -69,11 +76,13 @@ impl<'v, W: Write> NodeWriter<'v, W> {
         let field = tree.field_of(node);
         self.json.open(b'{')?;
         self.number("message", self.view.number)?;
-        self.text("path", &path)?;
+        self.json.key("path")?;
+        self.json.string(self.explainer.borrow_path(index))?;
         self.text("name", &field.name)?;
         self.text("type", type_name(node, &field.type_name))?;
         self.version(node)?;
-        self.text("space", source.as_deref().unwrap_or("frame"))?;
+        self.json.key("space")?;
+        self.json.string(self.explainer.source(index).unwrap_or("frame"))?;
         self.number("offset", start)?;
         self.number("size", node.len().into())?;
         self.number("depth", line.depth as u64)?;
@@ -97,11 +106,14 @@ impl<'v, W: Write> NodeWriter<'v, W> {
         self.json.end_line()
     }
 
+    // Inlined, so that the key is a literal.
+    #[inline(always)]
     fn text(&mut self, key: &str, text: &str) -> io::Result<()> {
         self.json.key(key)?;
         self.json.string(text)
     }
 
+    #[inline(always)]
     fn number(&mut self, key: &str, number: u64) -> io::Result<()> {
         self.json.key(key)?;
         self.json.unsigned(number)
@@ -245,7 +257,7 @@ fn type_name<'t>(node: &Node, defined: &'t str) -> &'t str {
 }
 
 /// The meaning of a number or a uuid: what the tree has in parentheses after the value.
-fn meaning(kind: Kind, value: &ValueText) -> Option<String> {
+fn meaning(kind: Kind, value: &ValueText) -> Option<Cow<'_, str>> {
     let has_meaning = matches!(
         kind,
         Kind::Bool
@@ -258,7 +270,9 @@ fn meaning(kind: Kind, value: &ValueText) -> Option<String> {
             | Kind::LittleUint
             | Kind::Uuid
     );
+    if !has_meaning {
+        return None;
+    }
     let meanings = value.parts().filter(|(part, _)| *part == ValuePart::Meaning);
-    let meanings = Vec::from_iter(meanings.map(|(_, text)| text));
-    (has_meaning && !meanings.is_empty()).then(|| meanings.join(", "))
+    meanings.map(|(_, text)| Cow::Borrowed(text)).reduce(|all, next| Cow::Owned(format!("{all}, {next}")))
 }

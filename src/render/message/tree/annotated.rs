@@ -232,7 +232,7 @@ impl Rows<'_> {
             Docs::None => return,
             Docs::Short if line.label.is_empty() => shortened(&line.summary),
             Docs::Short => line.label.as_str().into(),
-            Docs::Full => line.long_remark().into(),
+            Docs::Full => line.long_remark(),
         };
         if doc.is_empty() {
             return;

@@ -1,5 +1,6 @@
 //! The lines of the object tree in separate parts. All views but the text of the tree are made of them.
 
+use std::borrow::Cow;
 use std::ops::Range;
 
 use super::doc::shows_field_doc;
@@ -95,7 +96,9 @@ impl Line {
     fn push_indexed_name(&self, out: &mut String) {
         out.push_str(&self.name);
         if let Some(index) = self.index {
-            out.extend(["[", itoa::Buffer::new().format(index), "]"]);
+            out.push('[');
+            out.push_str(itoa::Buffer::new().format(index));
+            out.push(']');
         }
     }
 
@@ -136,11 +139,11 @@ impl Line {
     }
 
     /// The text after the location, where there is room for whole docs.
-    pub(crate) fn long_remark(&self) -> String {
+    pub(crate) fn long_remark(&self) -> Cow<'_, str> {
         match self.error {
-            Some(error) => format!("{} {}", error.about, self.doc),
-            None if self.doc.is_empty() => self.remark().to_owned(),
-            None => self.doc.clone(),
+            Some(error) => Cow::Owned(format!("{} {}", error.about, self.doc)),
+            None if self.doc.is_empty() => Cow::Borrowed(self.remark()),
+            None => Cow::Borrowed(&self.doc),
         }
     }
 
@@ -199,6 +202,8 @@ pub(crate) struct Extras {
 
 impl Extras {
     const ALL: Extras = Extras { location: true, doc: true };
+    /// For a view that has offsets in the place of locations.
+    pub const DOC: Extras = Extras { location: false, doc: true };
 
     /// For a view that has bytes in the place of locations.
     pub fn beside_bytes(options: &Options) -> Extras {
