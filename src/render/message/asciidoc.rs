@@ -1,11 +1,12 @@
 //! A message as AsciiDoc: its bytes in a listing, and its fields in a table.
 
-use std::fmt::Write as _;
 use std::io::{self, Write};
 
 use super::byte_layout::write_byte_layout;
-use super::fields::{TITLES, for_each_row};
+use super::fields::{NAME_COLUMN, TITLES, for_each_row};
+use super::markup_signs::MarkupSigns;
 use super::page::title;
+use crate::render::text::{decimal, string};
 use crate::render::{Docs, Options, Theme, View};
 use crate::support::escape;
 
@@ -13,6 +14,8 @@ use crate::support::escape;
 const INDENT: &str = "&#160;&#160;&#160;";
 /// The widths of the columns.
 const WIDTHS: [&str; 6] = [">2", ">1", "<5", "<3", "<5", "<6"];
+/// The characters that are markup, at least beside certain others.
+static SIGNS: MarkupSigns = MarkupSigns::of("\\`*_<>|~&^#@+{}'[(:-.=");
 
 /// Writes a message.
 ///
@@ -35,13 +38,22 @@ pub fn write_asciidoc(out: &mut dyn Write, view: View<'_>, options: &Options) ->
         WIDTHS[..columns].join(",")
     )?;
     writeln!(out, "|{}\n", TITLES[..columns].join(" |"))?;
+    let mut line = Vec::new();
     for_each_row(view, options, |row| {
-        let mut line = String::new();
+        line.clear();
         for (column, cell) in row.cells[..columns].iter().enumerate() {
-            let indent = if column == 2 { INDENT.repeat(row.depth) } else { String::new() };
-            _ = write!(line, "|{indent}{} ", escaped(cell));
+            line.push(b'|');
+            if column == NAME_COLUMN {
+                for _ in 0..row.depth {
+                    line.extend_from_slice(INDENT.as_bytes());
+                }
+            }
+            push_escaped(&mut line, cell);
+            line.push(b' ');
         }
-        writeln!(out, "{}", line.trim_end())
+        line.truncate(line.trim_ascii_end().len());
+        line.push(b'\n');
+        out.write_all(&line)
     })?;
     out.write_all(b"|===\n")
 }
@@ -56,28 +68,29 @@ pub(crate) fn write_note(out: &mut dyn Write, text: &str) -> io::Result<()> {
 
 /// A text in which no character is markup.
 fn escaped(text: &str) -> String {
-    let letters: Vec<char> = text.chars().collect();
-    let is_word =
-        |at: Option<usize>| at.and_then(|at| letters.get(at)).is_some_and(|letter| letter.is_alphanumeric());
-    let mut escaped = String::with_capacity(text.len());
-    for (at, letter) in letters.iter().enumerate() {
-        let next = letters.get(at + 1);
-        match letter {
+    string(|out| push_escaped(out, text))
+}
+
+fn push_escaped(out: &mut Vec<u8>, text: &str) {
+    SIGNS.escape(out, text, |out, before, sign, after| {
+        let is_text = match sign {
             // Within a word it is no markup.
-            '_' if is_word(at.checked_sub(1)) && is_word(Some(at + 1)) => escaped.push('_'),
+            b'_' => before.ends_with(char::is_alphanumeric) && after.starts_with(char::is_alphanumeric),
             // Some are replaced if there are several: dashes, ellipses, references, arrows. `(C)` is a sign.
-            '-' | '.' | '=' if at == 0 || letters[at - 1] != *letter => escaped.push(*letter),
-            '(' if next != Some(&'(') && letters.get(at + 2) != Some(&')') && next != Some(&'T') => {
-                escaped.push('(')
-            }
-            '[' if next != Some(&'[') => escaped.push('['),
-            ':' if matches!(next, None | Some(' ')) => escaped.push(':'),
-            '\\' | '`' | '*' | '_' | '<' | '>' | '|' | '~' | '&' | '^' | '#' | '@' | '+' | '{' | '}'
-            | '\'' | '[' | '(' | ':' | '-' | '.' | '=' => _ = write!(escaped, "&#{};", u32::from(*letter)),
-            _ => escaped.push(*letter),
+            b'-' | b'.' | b'=' => before.as_bytes().last() != Some(&sign),
+            b'(' => !after.starts_with(['(', 'T']) && after.chars().nth(1) != Some(')'),
+            b'[' => !after.starts_with('['),
+            b':' => after.is_empty() || after.starts_with(' '),
+            _ => false,
+        };
+        if is_text {
+            out.push(sign);
+        } else {
+            out.extend_from_slice(b"&#");
+            decimal(out, sign);
+            out.push(b';');
         }
-    }
-    escaped
+    });
 }
 
 #[cfg(test)]

@@ -14,6 +14,7 @@ mod hidden_bytes;
 pub mod html;
 pub mod json;
 pub mod markdown;
+mod markup_signs;
 pub mod nodes;
 pub mod outline;
 pub mod page;

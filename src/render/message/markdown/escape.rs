@@ -1,12 +1,17 @@
 //! Text that stays text in CommonMark with GitHub's extensions. Only what would be markup is escaped, so that the
 //! source can be read and searched.
 
+use crate::render::message::markup_signs::MarkupSigns;
+use crate::render::text::string;
+
+/// The characters that can be markup within a line.
+static SIGNS: MarkupSigns = MarkupSigns::of("<&`\\_([:.@*~$|");
 /// The characters that begin a block, such as a heading, a quote or a list, at the start of a line.
 const BLOCK_MARKS: &str = "#>-+*_[";
 
-/// The text of a table's cell.
-pub(super) fn cell(text: &str) -> String {
-    inline(text).replace('|', "\\|")
+/// Appends the text of a table's cell.
+pub(super) fn push_cell(out: &mut Vec<u8>, text: &str) {
+    push_inline(out, text, true);
 }
 
 /// The text of a paragraph or a heading, which has no line breaks.
@@ -32,48 +37,43 @@ pub(crate) fn code_block(language: &str, text: &str) -> String {
 
 /// Escapes what is markup within a line.
 pub(crate) fn inline(text: &str) -> String {
-    // Emphasis, strikethrough and formulas need a mark at both ends.
-    let paired = Vec::from_iter(['*', '~', '$'].into_iter().filter(|mark| text.matches(*mark).count() > 1));
-    let mut escaped = String::with_capacity(text.len());
+    string(|out| push_inline(out, text, false))
+}
+
+fn push_inline(out: &mut Vec<u8>, text: &str, is_cell: bool) {
     let mut may_end_emphasis = false;
-    for (at, letter) in text.char_indices() {
-        let before = &text[..at];
-        let after = &text[at + letter.len_utf8()..];
-        let is_markup = match letter {
+    SIGNS.escape(out, text, |out, before, sign, after| {
+        let is_markup = match sign {
             // Some readers take a backslash before these for text, and would then pass a tag on.
-            '<' if !after.is_empty() && !after.starts_with(' ') => {
-                escaped.push_str("&lt;");
-                continue;
-            }
-            '&' if is_reference(after) => {
-                escaped.push_str("&amp;");
-                continue;
-            }
-            '`' => true,
-            '\\' => after.starts_with(|next: char| next.is_ascii_punctuation()),
+            b'<' if !after.is_empty() && !after.starts_with(' ') => return out.extend_from_slice(b"&lt;"),
+            b'&' if is_reference(after) => return out.extend_from_slice(b"&amp;"),
+            b'`' => true,
+            b'|' => is_cell,
+            b'\\' => after.starts_with(|next: char| next.is_ascii_punctuation()),
             // Underscores before a letter cannot end emphasis, as in `__consumer_offsets`.
-            '_' => {
+            b'_' => {
                 if !before.ends_with('_') {
                     let after_run = after.trim_start_matches('_');
                     may_end_emphasis = !after_run.starts_with(|next: char| next.is_ascii_alphanumeric());
                 }
                 may_end_emphasis
             }
+            // Emphasis, strikethrough and formulas need a mark at both ends.
+            b'*' | b'~' | b'$' => after.contains(char::from(sign)) || before.contains(char::from(sign)),
             // Links, pictures, footnotes and the links of wikis. An index such as `Topics[0]` is none of them.
-            '(' => before.ends_with(']'),
-            '[' => before.ends_with('!') || after.starts_with(['[', '^']),
+            b'(' => before.ends_with(']'),
+            b'[' => before.ends_with('!') || after.starts_with(['[', '^']),
             // Addresses that would become links.
-            ':' => after.starts_with("//"),
-            '.' => before.ends_with("www"),
-            '@' => after.starts_with(char::is_alphanumeric),
-            _ => paired.contains(&letter),
+            b':' => after.starts_with("//"),
+            b'.' => before.ends_with("www"),
+            b'@' => after.starts_with(char::is_alphanumeric),
+            _ => false,
         };
         if is_markup {
-            escaped.push('\\');
+            out.push(b'\\');
         }
-        escaped.push(letter);
-    }
-    escaped
+        out.push(sign);
+    });
 }
 
 /// Whether the text after an ampersand makes it a character reference, such as `&amp;` or `&#58;`.
@@ -86,6 +86,10 @@ fn is_reference(after: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn cell(text: &str) -> String {
+        string(|out| push_cell(out, text))
+    }
 
     #[test]
     fn text_without_markup_is_unchanged() {

@@ -5,12 +5,13 @@ pub(crate) mod escape;
 use std::io::{self, Write};
 use std::ops::Range;
 
-use self::escape::{cell, code_block, paragraph};
+use self::escape::{code_block, paragraph, push_cell};
 use super::byte_layout::write_byte_layout;
-use super::fields::{TITLES, for_each_row};
+use super::fields::{NAME_COLUMN, TITLES, for_each_row};
 use super::hidden_bytes::HiddenBytes;
 use super::page::title;
 use super::repair::Block;
+use crate::render::text::hex_byte;
 use crate::render::{Docs, Options, Theme, View};
 
 /// The indent of a field for each structure around it. A table would drop spaces.
@@ -42,15 +43,25 @@ pub fn write_markdown(out: &mut dyn Write, view: View<'_>, options: &Options) ->
         Vec::from_iter((0..titles.len()).map(|column| if column < HEX_COLUMN { "---:" } else { "---" }));
     write!(out, "\n| {} |\n| {} |\n", titles.join(" | "), rules.join(" | "))?;
     let hidden = HiddenBytes::of(view);
+    let mut line = Vec::new();
     for_each_row(view, options, |row| {
-        let mut cells = Vec::from_iter(row.cells[..columns].iter().map(|text| cell(text)));
-        cells.insert(HEX_COLUMN, hex(view, row.own_bytes, &hidden, options.full_values));
-        cells[HEX_COLUMN + 1].insert_str(0, &INDENT.repeat(row.depth));
-        let mut line = "|".to_owned();
-        for text in cells {
-            line += &if text.is_empty() { " |".to_owned() } else { format!(" {text} |") };
+        line.clear();
+        line.push(b'|');
+        for (column, text) in row.cells[..columns].iter().enumerate() {
+            if column == HEX_COLUMN {
+                append_cell(&mut line, |line| hex(line, view, &row.own_bytes, &hidden, options.full_values));
+            }
+            append_cell(&mut line, |line| {
+                if column == NAME_COLUMN {
+                    for _ in 0..row.depth {
+                        line.extend_from_slice(INDENT.as_bytes());
+                    }
+                }
+                push_cell(line, text);
+            });
         }
-        writeln!(out, "{line}")
+        line.push(b'\n');
+        out.write_all(&line)
     })
 }
 
@@ -72,17 +83,38 @@ pub(crate) fn write_note(out: &mut dyn Write, text: &str) -> io::Result<()> {
     write!(out, "{}\n\n", paragraph(&crate::support::escape::line(text)))
 }
 
-/// Some bytes of a message in hex, as code.
-fn hex(view: View<'_>, offsets: Range<u32>, hidden: &HiddenBytes, is_full: bool) -> String {
+/// Appends what `write` makes, and the bar after it. An empty cell is a single space.
+fn append_cell(line: &mut Vec<u8>, write: impl FnOnce(&mut Vec<u8>)) {
+    line.push(b' ');
+    let start = line.len();
+    write(line);
+    if line.len() > start {
+        line.push(b' ');
+    }
+    line.push(b'|');
+}
+
+/// Appends some bytes of a message in hex, as code.
+fn hex(out: &mut Vec<u8>, view: View<'_>, offsets: &Range<u32>, hidden: &HiddenBytes, is_full: bool) {
     if offsets.is_empty() {
-        return String::new();
+        return;
     }
     let start = offsets.start as usize;
     let bytes = view.data().slice(start..offsets.end as usize);
     let shown = if is_full { bytes.len() } else { bytes.len().min(HEX_BYTES) };
-    let digits =
-        |(byte, at): (&u8, usize)| if hidden.contains(at) { "**".to_owned() } else { format!("{byte:02x}") };
-    let digits = Vec::from_iter(bytes[..shown].iter().zip(start..).map(digits));
-    let ellipsis = if shown < bytes.len() { " \u{2026}" } else { "" };
-    format!("`{}{ellipsis}`", digits.join(" "))
+    out.push(b'`');
+    for (byte, at) in bytes[..shown].iter().zip(start..) {
+        if at > start {
+            out.push(b' ');
+        }
+        if hidden.contains(at) {
+            out.extend_from_slice(b"**");
+        } else {
+            hex_byte(out, *byte);
+        }
+    }
+    if shown < bytes.len() {
+        out.extend_from_slice(" \u{2026}".as_bytes());
+    }
+    out.push(b'`');
 }
