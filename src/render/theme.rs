@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use owo_colors::Style;
 
 use super::message::region::Region;
-use super::message::value_roles::value_spans;
+use super::message::value_roles::split_value;
 use super::{View, fit};
 use crate::query::expression::Search;
 use crate::support::escape;
@@ -13,6 +13,7 @@ use crate::support::value_text::ValueText;
 
 pub use looks::Look;
 pub(crate) use spans::Canvas;
+use spans::Code;
 pub use spans::{Span, Text};
 
 mod looks;
@@ -116,7 +117,8 @@ pub(crate) type Sink<'s> = &'s mut dyn FnMut(&Text) -> io::Result<()>;
 #[derive(Clone)]
 pub struct Theme {
     /// Each look with the prefix and suffix of its style, which are formatted once. Empty without colors.
-    styles: Vec<(Look, [String; 2])>,
+    styles: Vec<(Look, [Code; 2])>,
+    background: Background,
     width: Option<usize>,
     /// Whether the parts of values have roles.
     paints_values: bool,
@@ -129,7 +131,14 @@ pub struct Theme {
 impl Theme {
     /// A theme without colors.
     pub const fn plain() -> Theme {
-        Theme { styles: Vec::new(), width: None, paints_values: false, shades_fields: false, search: None }
+        Theme {
+            styles: Vec::new(),
+            background: Background::Unknown,
+            width: None,
+            paints_values: false,
+            shades_fields: false,
+            search: None,
+        }
     }
 
     /// Colors that are legible on every background.
@@ -140,10 +149,12 @@ impl Theme {
     /// Colors that are legible on a background.
     pub fn on(background: Background) -> Theme {
         let looks = Role::all().map(|role| Look::of(role, background));
-        let codes =
-            |style: Style| [style.prefix_formatter().to_string(), style.suffix_formatter().to_string()];
+        let codes = |style: Style| {
+            [style.prefix_formatter().to_string(), style.suffix_formatter().to_string()]
+                .map(|text| Code::new(&text))
+        };
         let styles = looks.map(|look| (look, codes(look.into()))).collect();
-        Theme { styles, paints_values: true, shades_fields: true, ..Theme::plain() }
+        Theme { styles, background, paints_values: true, shades_fields: true, ..Theme::plain() }
     }
 
     /// A theme for pictures, whose style sheet has the colors. Values have no role there, and regions one shade.
@@ -179,6 +190,18 @@ impl Theme {
     #[inline]
     pub(crate) fn is_colored(&self) -> bool {
         !self.styles.is_empty()
+    }
+
+    /// The background that its colors are for; `None` without colors.
+    pub(crate) fn background(&self) -> Option<Background> {
+        self.is_colored().then_some(self.background)
+    }
+
+    /// Lets an empty text get its control sequences as it is written, unless its lines have to be fitted. That saves a pass
+    /// over it, but nothing may measure or move its parts. Returns whether it does.
+    pub(crate) fn style_at_once(&self, text: &mut Text) -> bool {
+        text.is_final = self.width.is_none();
+        text.is_final
     }
 
     /// The look of a role, for screens that another library draws. `None` without colors.
@@ -218,17 +241,24 @@ impl Theme {
     /// Writes spans, each in its role. Their text has been escaped.
     pub(crate) fn paint_spans(&self, out: &mut Text, spans: &[Span]) {
         for Span { role, text } in spans {
-            match role {
-                Some(role) => self.paint(out, *role, text),
-                None => out.extend_from_slice(text.as_bytes()),
-            }
+            self.paint_span(out, *role, text);
+        }
+    }
+
+    /// Writes a piece of a line, in its role if it has one. Its text has been escaped.
+    #[inline]
+    pub(crate) fn paint_span(&self, out: &mut Text, role: Option<Role>, text: &str) {
+        match role {
+            _ if text.is_empty() => {}
+            Some(role) => self.paint(out, role, text),
+            None => out.extend_from_slice(text.as_bytes()),
         }
     }
 
     /// Writes the value of the node at `index`, which has been escaped.
     pub(crate) fn paint_value(&self, out: &mut Text, view: View<'_>, index: usize, value: &ValueText) {
         if self.paints_values {
-            self.paint_spans(out, &value_spans(view, index, value, self.search()));
+            split_value(&view, index, value, self.search(), |role, text| self.paint_span(out, role, text));
         } else if let Some(emphasis) = view.marks.of_node(view.tree, index) {
             self.paint(out, emphasis.of_value(), value);
         } else {
@@ -241,7 +271,11 @@ impl Theme {
     /// # Errors
     /// If `out` cannot be written to.
     pub fn write(&self, out: &mut dyn Write, text: &Text) -> io::Result<()> {
-        if self.changes_text() { out.write_all(&self.render(text)) } else { out.write_all(text) }
+        if self.changes_text() && !text.is_final {
+            out.write_all(&self.render(text))
+        } else {
+            out.write_all(text)
+        }
     }
 
     /// Appends the lines that `write` makes, fitted and styled. Plain text is not copied.
@@ -250,7 +284,7 @@ impl Theme {
         let (mut text, begin) = (Text::new(), out.len());
         std::mem::swap(&mut *text, out);
         write(&mut text);
-        if self.changes_text() {
+        if self.changes_text() && !text.is_final {
             let styled = self.render(&text.split_off(begin));
             text.extend_from_slice(&styled);
         }

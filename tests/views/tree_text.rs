@@ -1,5 +1,5 @@
 //! The object tree must be the same text in all ways of writing it: similar elements are written with a
-//! pattern in plain text and one by one in colors, and a tree may be written in pieces.
+//! pattern in a pipe and one by one for a terminal, and a tree may be written in pieces.
 
 use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, program};
@@ -32,11 +32,15 @@ fn check(view: View<'_>) {
     let mut options = Options::default();
     for docs in [Docs::Short, Docs::None] {
         options.docs = docs;
-        let (mut plain, mut colored) = (Vec::new(), Vec::new());
-        write_tree(&mut plain, view, &options, &Theme::plain()).unwrap();
-        write_tree(&mut colored, view, &options, &Theme::colored()).unwrap();
-        let plain = String::from_utf8(plain).unwrap();
-        assert_eq!(plain, without_colors(&colored));
+        let written = |theme: Theme| {
+            let mut text = Vec::new();
+            write_tree(&mut text, view, &options, &theme).unwrap();
+            String::from_utf8(text).unwrap()
+        };
+        let one_by_one = written(Theme::colored().fitted(Some(usize::MAX)));
+        assert_eq!(written(Theme::colored()), one_by_one);
+        let plain = written(Theme::plain());
+        assert_eq!(plain, without_colors(one_by_one.as_bytes()));
         if docs == Docs::Short {
             pieces(view, &options, &plain);
         }
@@ -130,13 +134,15 @@ fn log_files(sweep: &Sweep) {
     files.sort();
     assert!(files.len() > 20, "{}", files.len());
     for file in sweep.of(files) {
-        let show = |color: &str| {
+        let show = |options: &[&str]| {
             let mut command = program::kdissect([""; 0]);
-            command.args(["--view", "tree", "--color", color]).arg(&file).output().unwrap().stdout
+            command.args(["--view", "tree"]).args(options).arg(&file).output().unwrap().stdout
         };
-        let plain = String::from_utf8(show("never")).unwrap();
+        let plain = String::from_utf8(show(&["--color", "never"])).unwrap();
         assert!(!plain.is_empty(), "{}", file.display());
-        assert_eq!(plain, without_colors(&show("always")), "{}", file.display());
+        // With a maximum depth, elements are written one by one.
+        let one_by_one = show(&["--color", "always", "--max-depth", "1000"]);
+        assert_eq!(plain, without_colors(&one_by_one), "{}", file.display());
     }
 }
 sweep_tests!(log_files);

@@ -1,7 +1,7 @@
 //! Lines of cells as a table: in columns, below a header.
 
 use crate::render::fit::columns;
-use crate::render::message::value_roles::marked;
+use crate::render::message::value_roles::split_at_matches;
 use crate::render::theme::{Role, Text, Theme};
 
 /// What separates the cells of a line. They must be escaped, so that they cannot contain it.
@@ -110,7 +110,8 @@ impl Aligned {
         if self.theme.changes_text() {
             let search =
                 if heading.is_searched && role != Some(Role::Heading) { self.theme.search() } else { None };
-            self.theme.paint_spans(text, &marked(&String::from_utf8_lossy(cell), role, search));
+            let paint = |role: Option<Role>, piece: &str| self.theme.paint_span(text, role, piece);
+            split_at_matches(&String::from_utf8_lossy(cell), role, search, paint);
         } else {
             text.extend_from_slice(cell);
         }

@@ -15,6 +15,8 @@ use crate::render::{Options, View};
 const ROW: usize = 16;
 /// The number of wrong or changed places that a shortened layout has too.
 const MARKED_PLACES: usize = 8;
+/// The bytes of text that most layouts fit in, with their colors.
+const USUAL_TEXT: usize = 1 << 14;
 
 /// The size above which a layout is shortened, and the rows that are left.
 struct Shortening {
@@ -37,11 +39,24 @@ pub fn write_byte_layout(
     options: &Options,
     theme: &Theme,
 ) -> io::Result<()> {
-    draw_byte_layout(&mut |text| theme.write(out, text), view, options, theme)
+    let mut text = Text::with_capacity(USUAL_TEXT);
+    theme.style_at_once(&mut text);
+    draw_into(text, &mut |text| theme.write(out, text), view, options, theme)
 }
 
-/// Passes the lines of the byte layout to a sink.
+/// Passes the lines of the byte layout to a sink, with their spans.
 pub(crate) fn draw_byte_layout(
+    sink: Sink<'_>,
+    view: View<'_>,
+    options: &Options,
+    theme: &Theme,
+) -> io::Result<()> {
+    draw_into(Text::new(), sink, view, options, theme)
+}
+
+/// Draws the byte layout with an empty text as its buffer.
+fn draw_into(
+    mut text: Text,
     sink: Sink<'_>,
     view: View<'_>,
     options: &Options,
@@ -49,11 +64,11 @@ pub(crate) fn draw_byte_layout(
 ) -> io::Result<()> {
     let extent = view.extent();
     let bytes = view.data().slice(extent.clone());
-    let mut text = Text::new();
-    let mut heading = b"byte layout (".to_vec();
-    count(&mut heading, bytes.len() as u64, "byte");
-    heading.extend_from_slice(b", 16 bytes per row)");
-    theme.paint(&mut text, Role::Heading, &String::from_utf8_lossy(&heading));
+    theme.begin(&mut text, Role::Heading);
+    text.extend_from_slice(b"byte layout (");
+    count(&mut text, bytes.len() as u64, "byte");
+    text.extend_from_slice(b", 16 bytes per row)");
+    theme.end(&mut text, Role::Heading);
     text.push(b'\n');
 
     // Decompressed bytes have offsets of their own.
@@ -64,10 +79,7 @@ pub(crate) fn draw_byte_layout(
             + 1;
     theme.begin(&mut text, Role::Location);
     text.extend(std::iter::repeat_n(b' ', digits as usize + 1));
-    for column in 0..ROW {
-        text.extend_from_slice(b"  ");
-        text.push(b"0123456789ABCDEF"[column]);
-    }
+    text.extend_from_slice(b"  0  1  2  3  4  5  6  7  8  9  A  B  C  D  E  F");
     theme.end(&mut text, Role::Location);
     text.push(b'\n');
 
@@ -153,8 +165,9 @@ impl RowPainter<'_> {
     }
 
     /// Marks the gap before an offset if there is one, and if there are colors. Returns whether it has.
+    #[inline]
     fn gap(&self, text: &mut Text, offset: usize) -> bool {
-        if !self.theme.is_colored() {
+        if !self.theme.is_colored() || self.marks.is_empty() {
             return false;
         }
         let Some(emphasis) = self.marks.before(offset as u32) else { return false };

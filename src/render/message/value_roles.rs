@@ -7,12 +7,25 @@ use crate::render::quoted::escaped_text;
 use crate::render::theme::{Role, Span};
 use crate::support::value_text::{ValuePart, ValueText};
 
-/// Splits the text of a node's value into spans.
+/// The pieces of a node's value with their roles.
+pub fn value_spans(view: View<'_>, index: usize, text: &ValueText, search: Option<&Search>) -> Vec<Span> {
+    let mut spans = Vec::new();
+    split_value(&view, index, text, search, |role, piece| spans.push(Span::new(role, piece)));
+    spans
+}
+
+/// Passes the pieces of a node's value to `take`, each with its role.
 ///
 /// The value stands out, and the note on its length prefix recedes. Counts and lengths have no role: they
 /// only announce the lines below them. A match is marked. If the text does not show it, since the value is
 /// long or binary, an excerpt is added.
-pub fn value_spans(view: View<'_>, index: usize, text: &ValueText, search: Option<&Search>) -> Vec<Span> {
+pub(crate) fn split_value(
+    view: &View<'_>,
+    index: usize,
+    text: &ValueText,
+    search: Option<&Search>,
+    mut take: impl FnMut(Option<Role>, &str),
+) {
     let node = &view.tree.nodes[index];
     let (value, encoding) = text.split_before(ValuePart::Encoding);
     let role = match view.marks.of_node(view.tree, index) {
@@ -24,42 +37,56 @@ pub fn value_spans(view: View<'_>, index: usize, text: &ValueText, search: Optio
     // The name beside a topic id is not in the message, but a search finds it too.
     let search = if found.is_some() || node.kind() == Kind::Uuid { search } else { None };
     let is_bytes = text.place_of(ValuePart::Size).is_some();
-    let mut spans = match text.place_of(ValuePart::Quoted) {
+    let mut shows_match = false;
+    match text.place_of(ValuePart::Quoted) {
         Some(quoted) => {
             // Bytes that are text have their size and their hex digits before it.
-            let hex = if is_bytes { Some(Role::Location) } else { role };
-            let opening = vec![Span::new(hex, &value[..quoted.start]), Span::new(role, "\"")];
-            let closing = vec![Span::new(role, "\""), Span::new(None, &value[quoted.end..])];
-            [opening, marked(&value[quoted.start + 1..quoted.end - 1], role, search), closing].concat()
+            take(if is_bytes { Some(Role::Location) } else { role }, &value[..quoted.start]);
+            take(role, "\"");
+            shows_match = split_at_matches(&value[quoted.start + 1..quoted.end - 1], role, search, &mut take);
+            take(role, "\"");
+            take(None, &value[quoted.end..]);
         }
         // A match in a size or in hex digits would be by chance.
-        None if is_bytes => vec![Span::new(role, value)],
-        None => marked(value, role, search),
-    };
-    spans.push(Span::new(Some(Role::Location), encoding));
-    if let Some(found) = found
-        && spans.iter().all(|span| span.role != Some(Role::Match))
-    {
-        spans.push(Span::new(Some(Role::Location), " (match: "));
-        spans.extend(excerpt(&found));
-        spans.push(Span::new(Some(Role::Location), ")"));
+        None if is_bytes => take(role, value),
+        None => shows_match = split_at_matches(value, role, search, &mut take),
     }
-    spans
+    take(Some(Role::Location), encoding);
+    if let Some(found) = found
+        && !shows_match
+    {
+        take(Some(Role::Location), " (match: ");
+        for span in excerpt(&found) {
+            take(span.role, &span.text);
+        }
+        take(Some(Role::Location), ")");
+    }
 }
 
-/// Splits a text into the matches of a search, and spans with another role between them.
-pub(crate) fn marked(text: &str, role: Option<Role>, search: Option<&Search>) -> Vec<Span> {
-    let (mut spans, mut end) = (Vec::new(), 0);
-    for place in search.map(|search| search.places(text.as_bytes())).unwrap_or_default() {
-        // A regular expression can match a part of a character.
-        let (Some(before), Some(found)) = (text.get(end..place.start), text.get(place.clone())) else {
-            continue;
-        };
-        spans.extend([Span::new(role, before), Span::new(Some(Role::Match), found)]);
-        end = place.end;
+/// Passes the matches of a search in a text to `take`, and the pieces between them with another role. Returns whether
+/// there is a match.
+pub(crate) fn split_at_matches(
+    text: &str,
+    role: Option<Role>,
+    search: Option<&Search>,
+    mut take: impl FnMut(Option<Role>, &str),
+) -> bool {
+    let mut has_match = false;
+    let mut end = 0;
+    if let Some(search) = search {
+        for place in search.places(text.as_bytes()) {
+            // A regular expression can match a part of a character.
+            let (Some(before), Some(found)) = (text.get(end..place.start), text.get(place.clone())) else {
+                continue;
+            };
+            take(role, before);
+            take(Some(Role::Match), found);
+            has_match = true;
+            end = place.end;
+        }
     }
-    spans.push(Span::new(role, &text[end..]));
-    spans
+    take(role, &text[end..]);
+    has_match
 }
 
 /// A match with the text around it, in quotes.

@@ -5,16 +5,41 @@ use std::ops::{Deref, DerefMut, Range};
 use super::Role;
 use crate::support::value_text::{ValuePart, ValueSink};
 
+/// The control sequence that begins or ends a style. It is padded, since a copy of a known length needs no call.
+#[derive(Clone, Copy)]
+pub struct Code {
+    bytes: [u8; Code::LONGEST],
+    len: usize,
+}
+
+impl Code {
+    /// Enough for bold text in one of 256 colors on another.
+    const LONGEST: usize = 24;
+
+    pub(super) fn new(text: &str) -> Code {
+        let mut bytes = [0; Code::LONGEST];
+        bytes[..text.len()].copy_from_slice(text.as_bytes());
+        Code { bytes, len: text.len() }
+    }
+
+    #[inline]
+    fn append_to(&self, out: &mut Vec<u8>) {
+        let end = out.len() + self.len;
+        out.extend_from_slice(&self.bytes);
+        out.truncate(end);
+    }
+}
+
 /// A buffer to which text of a role can be appended. `code` is the control sequence of the theme.
 pub trait Canvas {
     /// The buffer.
     fn bytes(&mut self) -> &mut Vec<u8>;
 
     /// Begins a span.
-    fn open(&mut self, role: Role, code: &str);
+    fn open(&mut self, role: Role, code: &Code);
 
     /// Ends the span.
-    fn close(&mut self, code: &str);
+    fn close(&mut self, code: &Code);
 }
 
 /// Final output, for renderers that break their own lines.
@@ -23,12 +48,14 @@ impl Canvas for Vec<u8> {
         self
     }
 
-    fn open(&mut self, _: Role, code: &str) {
-        self.extend_from_slice(code.as_bytes());
+    #[inline]
+    fn open(&mut self, _: Role, code: &Code) {
+        code.append_to(self);
     }
 
-    fn close(&mut self, code: &str) {
-        self.extend_from_slice(code.as_bytes());
+    #[inline]
+    fn close(&mut self, code: &Code) {
+        code.append_to(self);
     }
 }
 
@@ -54,6 +81,10 @@ pub struct Text {
     bytes: Vec<u8>,
     /// In ascending order, without overlaps.
     spans: Vec<(Range<usize>, Role)>,
+    /// Whether it has control sequences instead of spans; see [`Theme::style_at_once`](super::Theme::style_at_once).
+    pub(super) is_final: bool,
+    /// In such a text, the sequence that has begun the last style.
+    opening: Range<usize>,
 }
 
 impl Canvas for Text {
@@ -61,13 +92,28 @@ impl Canvas for Text {
         &mut self.bytes
     }
 
-    fn open(&mut self, role: Role, _: &str) {
-        self.spans.push((self.bytes.len()..self.bytes.len(), role));
+    #[inline]
+    fn open(&mut self, role: Role, code: &Code) {
+        let start = self.bytes.len();
+        if self.is_final {
+            code.append_to(&mut self.bytes);
+            self.opening = start..self.bytes.len();
+        } else {
+            self.spans.push((start..start, role));
+        }
     }
 
-    fn close(&mut self, _: &str) {
-        if let Some((span, _)) = self.spans.last_mut() {
-            span.end = self.bytes.len();
+    #[inline]
+    fn close(&mut self, code: &Code) {
+        if !self.is_final {
+            if let Some((span, _)) = self.spans.last_mut() {
+                span.end = self.bytes.len();
+            }
+        } else if self.bytes.len() == self.opening.end {
+            // An empty span gets no style either.
+            self.bytes.truncate(self.opening.start);
+        } else {
+            code.append_to(&mut self.bytes);
         }
     }
 }
@@ -87,7 +133,7 @@ impl Text {
 
     /// An empty text with memory for so many bytes.
     pub fn with_capacity(bytes: usize) -> Text {
-        Text { bytes: Vec::with_capacity(bytes), spans: Vec::new() }
+        Text { bytes: Vec::with_capacity(bytes), ..Text::default() }
     }
 
     /// Removes everything, and keeps the memory.

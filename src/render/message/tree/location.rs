@@ -58,16 +58,17 @@ impl Space {
     /// Appends the location of a node that begins in this space.
     #[inline]
     pub fn location(&self, out: &mut impl Canvas, node: Node, theme: &Theme) {
-        if !theme.is_colored() && self.is_near(node) {
-            return compose(out.bytes(), |text: &mut [u8; LONGEST]| self.put(text, 0, node));
-        }
         theme.begin(out, Role::Location);
         let line = out.bytes();
-        line.push(b'[');
-        self.offset(line, node.start());
-        line.extend_from_slice(b", ");
-        decimal(line, node.len());
-        line.extend_from_slice(b"B]");
+        if self.is_near(node) {
+            compose(line, |text: &mut [u8; LONGEST]| self.put(text, 0, node));
+        } else {
+            line.push(b'[');
+            self.offset(line, node.start());
+            line.extend_from_slice(b", ");
+            decimal(line, node.len());
+            line.extend_from_slice(b"B]");
+        }
         theme.end(out, Role::Location);
     }
 

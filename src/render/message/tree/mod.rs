@@ -34,7 +34,7 @@ use alignment::Alignment;
 use fitted::{LineParts, Overflow};
 use location::Space;
 pub(super) use name::has_value;
-use pattern::{Gap, Patterns, has_patterns};
+use pattern::{Gap, Patterns};
 use value::is_mere_number;
 
 /// The buffer is written when it exceeds this size.
@@ -51,10 +51,10 @@ const UNDER_OTHER: &[u8] = b"|   ";
 /// # Errors
 /// If `out` cannot be written to.
 pub fn write_tree(out: &mut dyn Write, view: View<'_>, options: &Options, theme: &Theme) -> io::Result<()> {
-    draw_tree(&mut |text| theme.write(out, text), view, options, theme)
+    TreeWriter::new(view, options, theme).write_styled(out, None)
 }
 
-/// Passes the lines of [`write_tree`] to a sink.
+/// Passes the lines of [`write_tree`] to a sink, with their spans.
 pub(crate) fn draw_tree(sink: Sink<'_>, view: View<'_>, options: &Options, theme: &Theme) -> io::Result<()> {
     TreeWriter::new(view, options, theme).write(sink, None)
 }
@@ -75,6 +75,7 @@ pub fn append_tree(
     writer.choose_columns(None);
     theme.append(text, |text| {
         std::mem::swap(&mut writer.line, text);
+        writer.begin_output();
         writer.end = end;
         writer.go_to(from);
         let mut index = from.node;
@@ -107,7 +108,7 @@ pub(crate) fn write_piece(
     theme: &Theme,
     piece: Piece,
 ) -> io::Result<()> {
-    TreeWriter::new(view, options, theme).write(&mut |text| theme.write(out, text), Some(piece))
+    TreeWriter::new(view, options, theme).write_styled(out, Some(piece))
 }
 
 struct TreeWriter<'w> {
@@ -129,6 +130,8 @@ struct TreeWriter<'w> {
     has_patterns: bool,
     /// A buffer for the labels of elements.
     key_fields: Vec<usize>,
+    /// A buffer for a value whose parts get colors.
+    painted_value: ValueText,
     /// The index of the first node that is not to be written.
     end: usize,
     /// The base of relative offsets.
@@ -159,6 +162,7 @@ impl<'w> TreeWriter<'w> {
             fitting,
             alignment: Alignment::None,
             key_fields: Vec::new(),
+            painted_value: ValueText::default(),
             level: fitting.level(options.width),
             view,
             options: *options,
@@ -169,11 +173,26 @@ impl<'w> TreeWriter<'w> {
             data: view.data().near(0),
             parents: Vec::with_capacity(8),
             patterns: Patterns::default(),
-            has_patterns: has_patterns(options, theme),
+            has_patterns: false,
             end: usize::MAX,
             base_offset: None,
             diagnostics: DiagnosticTexts::new(view.tree),
         }
+    }
+
+    /// Declares that only the theme gets the lines. Unless they are fitted, they need no spans then, and can be reused.
+    fn begin_output(&mut self) {
+        if !self.options.fit {
+            let is_final = self.theme.style_at_once(&mut self.line);
+            self.has_patterns = is_final && self.allows_patterns();
+        }
+    }
+
+    /// Writes the tree or a piece to the output.
+    fn write_styled(&mut self, out: &mut dyn Write, piece: Option<Piece>) -> io::Result<()> {
+        let theme = self.theme;
+        self.begin_output();
+        self.write(&mut |text| theme.write(out, text), piece)
     }
 
     /// Writes the tree, which can be a piece of a larger one.
@@ -316,13 +335,7 @@ impl<'w> TreeWriter<'w> {
         }
         let begin = self.line.len();
         if has_value {
-            if self.theme.paints_values() || self.theme.is_colored() && !self.view.marks.is_empty() {
-                let mut value = ValueText::default();
-                self.value_parts(&mut value, index, node, field);
-                self.theme.paint_value(&mut self.line, self.view, index, &value);
-            } else {
-                self.value(index, node, field);
-            }
+            self.value(index, node, field);
         }
         let begin_of_location = self.line.len();
         self.location(node);

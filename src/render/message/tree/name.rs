@@ -50,8 +50,8 @@ impl TreeWriter<'_> {
         self.theme.begin(line, role);
         let data = self.data;
         let version = || self.view.tree.layout(node.layout()).map_or(0, |layout| layout.version);
-        // The length of the type at the end of the line.
-        let mut type_len = 0;
+        // The type at the end of the line.
+        let mut type_name = "";
         let begin = line.len();
         let mut name_len = field.name.len();
         let mut position = None;
@@ -80,7 +80,7 @@ impl TreeWriter<'_> {
             Kind::Body => {
                 line.extend_from_slice(field.name.as_bytes());
                 line.extend_from_slice(b" struct");
-                type_len = "struct".len();
+                type_name = "struct";
             }
             Kind::Tag => {
                 name_len = "tag".len();
@@ -123,7 +123,7 @@ impl TreeWriter<'_> {
                 if node.kind() != Kind::Record {
                     line.push(b' ');
                     line.extend_from_slice(named.as_bytes());
-                    type_len = named.len();
+                    type_name = named;
                 }
             }
             _ => {
@@ -131,23 +131,20 @@ impl TreeWriter<'_> {
                 if field.name.is_empty() {
                     name_len = field.type_name.len();
                 } else {
-                    type_len = field.type_name.len();
+                    type_name = &*field.type_name;
                 }
             }
         }
-        self.theme.end(line, role);
+        let type_start = line.len() - type_name.len();
         if self.theme.paints_values() {
-            self.dim_type(type_len);
+            // The type recedes, so that the name and the value stand out.
+            line.truncate(type_start);
+            self.theme.end(line, role);
+            self.theme.paint_span(line, Some(Role::Doc), type_name);
+        } else {
+            self.theme.end(line, role);
         }
         let name_end = begin + name_len;
-        let index_end = index_end.unwrap_or(name_end);
-        NameParts { name_end, index: position, index_end, type_start: self.line.len() - type_len }
-    }
-
-    /// Lets the last `len` bytes recede, so that the name and the value stand out.
-    fn dim_type(&mut self, len: usize) {
-        let start = self.line.len() - len;
-        let type_name = self.line.split_off(start);
-        self.theme.paint(&mut self.line, Role::Doc, &String::from_utf8_lossy(&type_name));
+        NameParts { name_end, index: position, index_end: index_end.unwrap_or(name_end), type_start }
     }
 }

@@ -5,8 +5,9 @@
 use super::TreeWriter;
 use super::location::LONGEST;
 use crate::protocol::layout::{Flags, Kind, Node, NodeType, builtin};
+use crate::render::Docs;
+use crate::render::message::region::Region;
 use crate::render::text::{MAX_DIGITS, compose, decimal, put, put_decimal};
-use crate::render::{Docs, Options, Theme};
 
 /// The maximum number of nodes in an element with a pattern. Others get the same text, more slowly.
 const MAX_NODES: usize = 64;
@@ -60,6 +61,8 @@ pub struct Patterns {
 struct Level {
     /// The text before the element's name.
     prefix: Vec<u8>,
+    /// The region around the element, which decides its colors.
+    region: Region,
     patterns: Vec<Pattern>,
 }
 
@@ -79,13 +82,14 @@ impl Patterns {
         self.marks.is_some()
     }
 
-    /// Sets the prefix of lines at a depth. Patterns with another prefix are removed.
-    fn set_prefix(&mut self, depth: usize, prefix: &[u8]) {
+    /// Sets the prefix and the region of lines at a depth. Patterns for others are removed.
+    fn set_surroundings(&mut self, depth: usize, prefix: &[u8], region: Region) {
         while self.levels.len() <= depth {
             self.levels.push(Level::default());
         }
         let level = &mut self.levels[depth];
-        if level.prefix != prefix {
+        if level.prefix != prefix || level.region != region {
+            level.region = region;
             level.prefix.clear();
             level.prefix.extend_from_slice(prefix);
             level.patterns.clear();
@@ -112,12 +116,14 @@ fn is_regular(node: Node) -> bool {
     }
 }
 
-/// Whether the options allow patterns.
-pub fn has_patterns(options: &Options, theme: &Theme) -> bool {
-    !theme.is_colored() && !options.fit && options.docs != Docs::Full && options.max_depth == usize::MAX
-}
-
 impl TreeWriter<'_> {
+    /// Whether the options allow patterns, and no single node has colors of its own.
+    pub(super) fn allows_patterns(&self) -> bool {
+        let TreeWriter { view, options, theme, .. } = self;
+        let has_emphasis = theme.is_colored() && (!view.marks.is_empty() || theme.search().is_some());
+        !has_emphasis && options.docs != Docs::Full && options.max_depth == usize::MAX
+    }
+
     /// Writes an element, other than the last of its array, with a pattern. Returns whether this was
     /// possible.
     pub(super) fn write_alike(&mut self, index: usize, node: Node) -> bool {
@@ -128,7 +134,8 @@ impl TreeWriter<'_> {
             return false;
         }
         let depth = self.parents.len();
-        self.patterns.set_prefix(depth, &self.prefix);
+        let (_, region) = self.surroundings(index + nodes.len());
+        self.patterns.set_surroundings(depth, &self.prefix, region);
         let level = &mut self.patterns.levels[depth];
         let Some(found) = level.patterns.iter().position(|pattern| pattern.fits(nodes)) else {
             let is_new = level.patterns.len() < MAX_PATTERNS;
@@ -160,7 +167,9 @@ impl TreeWriter<'_> {
                         parent.next_element += 1;
                     }
                 }
-                Gap::Number(node) if self.space.is_near(tree.nodes[index + node]) => {
+                Gap::Number(node)
+                    if !self.theme.is_colored() && self.space.is_near(tree.nodes[index + node]) =>
+                {
                     let node = tree.nodes[index + node];
                     let number = node.int(self.data);
                     compose(&mut self.line, |text: &mut [u8; 2 + MAX_DIGITS + LONGEST]| {

@@ -10,6 +10,8 @@ use std::sync::Arc;
 use super::TreeWriter;
 use crate::protocol::layout::{Kind, Layout, Node};
 use crate::render::Docs;
+use crate::render::message::region::Region;
+use crate::render::theme::Background;
 
 /// The nodes of an array whose text is kept, and the number of such arrays. Others are written as usual.
 pub const NODES: Range<u32> = 64..1024;
@@ -21,9 +23,18 @@ struct Written {
     nodes: Vec<Node>,
     bytes: Vec<u8>,
     prefix: Vec<u8>,
-    /// Whether it is the last child, and the options for docs.
-    form: (bool, Docs, bool),
+    form: WrittenForm,
     text: Vec<u8>,
+}
+
+/// What decides the branches, the docs and the colors of such a text.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct WrittenForm {
+    is_last: bool,
+    docs: Docs,
+    has_all_docs: bool,
+    region: Region,
+    background: Option<Background>,
 }
 
 thread_local! {
@@ -41,7 +52,14 @@ impl TreeWriter<'_> {
             return false;
         };
         let (nodes, bytes) = (&tree.nodes[index..end], node.bytes(self.data));
-        let form = (self.surroundings(end).0, self.options.docs, self.view.has_all_docs);
+        let (is_last, region) = self.surroundings(end);
+        let form = WrittenForm {
+            is_last,
+            docs: self.options.docs,
+            has_all_docs: self.view.has_all_docs,
+            region,
+            background: self.theme.background(),
+        };
         let known = WRITTEN.with_borrow_mut(|written| {
             let at = written.iter().position(|known| {
                 Arc::ptr_eq(&known.layout, layout)

@@ -24,12 +24,22 @@ pub fn is_mere_number(node: Node, field: &Field) -> bool {
 }
 
 impl TreeWriter<'_> {
-    /// Writes the value of a node that has one.
+    /// Writes the value of a node that has one, in its colors.
     #[inline]
     pub(super) fn value(&mut self, index: usize, node: Node, field: &Field) {
+        if self.theme.paints_values() || self.theme.is_colored() && !self.view.marks.is_empty() {
+            return self.value_in_colors(index, node, field);
+        }
         let TreeWriter { view, options, parents, data, base_offset, line, .. } = self;
         Values { view, options, parents, data: *data, base_offset: *base_offset }
             .write(line, index, node, field);
+    }
+
+    fn value_in_colors(&mut self, index: usize, node: Node, field: &Field) {
+        let mut value = std::mem::take(&mut self.painted_value);
+        self.value_parts(&mut value, index, node, field);
+        self.theme.paint_value(&mut self.line, self.view, index, &value);
+        self.painted_value = value;
     }
 
     /// Replaces the parts of `value` by those of a node.
