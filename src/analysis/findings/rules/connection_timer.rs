@@ -270,8 +270,10 @@ mod tests {
         let polls = checked()
             .repeat(3, 100, |talk, number| {
                 talk.metadata(50000 + number, "10.0.0.2", &[]);
+                // Only the ages are equal.
+                talk.wait(1000 * i64::from(number));
                 talk.request(50000 + number, "Fetch", 11, &[int("MaxWaitMs", 20_000), int("MinBytes", 1)]);
-                talk.wait(7000);
+                talk.wait(7000 - 1000 * i64::from(number));
                 talk.reset(50000 + number, false);
             })
             .repeat(1, 0, |talk, _| talk.metadata(50099, "10.0.0.2", &[]));

@@ -15,8 +15,8 @@ pub(super) static KIND: Kind = Kind {
         severity: "Warning in the first case, info in the second.",
     },
     why: "If a gap exceeds the session timeout, the coordinator removes the member and the group rebalances.",
-    action: "Check heartbeat.interval.ms, and look for client pauses or processing that blocks heartbeats. A \
-             longer session.timeout.ms leaves a dead member's partitions unread for longer.",
+    action: "Check heartbeat.interval.ms, and look for pauses or blocking processing. A longer \
+             session.timeout.ms leaves a dead member's partitions unread for longer.",
     reference: "KIP-62 and KIP-735",
     explains: &[],
     harm: Harm::Own,
