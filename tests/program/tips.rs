@@ -155,7 +155,8 @@ fn a_suggested_command_succeeds_and_uses_each_of_its_options() {
         ("list -t orders c.pcap", "list  --topic orders  c.pcap"),
         ("list -t r c.pcap", "list  --time relative  c.pcap"),
         ("-n 81 two.bin", "--length 81  two.bin"),
-        ("list -n81 two.bin", "list  --length 81  two.bin"),
+        ("-n81 two.bin", "--length 81  two.bin"),
+        ("list -n1 two.bin", "list  --top 1  two.bin"),
         ("-n 1 c.pcap", "--first 1  c.pcap"),
         ("-r c.pcap -Y kafka -T fields -e kafka.client_id", "list  --fields kafka.client_id  c.pcap"),
         (

@@ -244,13 +244,14 @@ impl Guess<'_> {
         if !counts_bytes || !joined.bytes().all(|byte| byte.is_ascii_digit()) {
             return None;
         }
-        let own: &[&str] = if joined.is_empty() { &["--length"] } else { &["--length", joined] };
-        let advice = self.with_options(&["--length"], &self.replaced(place..=place, own));
-        Some(if self.line.has("top") {
-            format!("--top limits the lines; to limit the bytes, {advice}")
+        // Where the result is a list, the number is more likely one of lines.
+        let (name, other) = if self.line.has("top") {
+            ("--top", "--length limits the bytes; to limit the lines, ")
         } else {
-            advice
-        })
+            ("--length", "")
+        };
+        let own: &[&str] = if joined.is_empty() { &[name] } else { &[name, joined] };
+        Some(format!("{other}{}", self.with_options(&[name], &self.replaced(place..=place, own))))
     }
 
     /// tshark's `-t ad`.
