@@ -154,7 +154,7 @@ impl Sink for Page<'_> {
         };
         self.report_limits(message.tree);
         let found = origin.found;
-        let is_skipped = found.about_skipped(printer.catalogue, origin.place.offset).is_some();
+        let is_skipped = found.skipped.is_some();
         let about = AboutFrame {
             title: is_skipped.then(|| SKIPPED_BYTES.to_owned()),
             is_leftover: is_skipped || found.is_rest,

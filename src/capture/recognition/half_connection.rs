@@ -234,9 +234,12 @@ impl HalfConnection {
     pub fn start(&self, direction: Direction) -> Option<usize> {
         // Small numbers in the middle of a message look like frames, but fit nothing.
         let fits = |chain: &Chain| chain.has_frames() && chain.weights[direction as usize] > weight::MISFIT;
-        let is_good = |chain: &&Chain| match chain.is_broken {
-            true => chain.weight(direction) > 0 && is_surely_padding(&self.bytes[chain.at..]),
-            false => chain.weight(direction) > 0 || fits(chain),
+        let is_good = |chain: &&Chain| {
+            if chain.is_broken {
+                chain.weight(direction) > 0 && is_surely_padding(&self.bytes[chain.at..])
+            } else {
+                chain.weight(direction) > 0 || fits(chain)
+            }
         };
         self.best(direction).filter(is_good).map(|chain| chain.start)
     }

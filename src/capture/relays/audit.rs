@@ -13,7 +13,7 @@ use super::outcomes::Rejection;
 use super::recent::as_first_leg;
 use super::routes::Caller;
 use super::unattributed::Unattributed;
-use crate::capture::{ClosedConnection, Duration, Gap, Identity, Message, Side, Time};
+use crate::capture::{ClosedConnection, Duration, Endpoint, Gap, Identity, Message, Side, Time};
 use crate::support::budget::{Budget, Table};
 
 const NO_ROOM: &str = "some messages of a relay were not paired";
@@ -101,6 +101,8 @@ pub struct Audit<T> {
     reports: Vec<Reported<T>>,
     /// The reports that unattributed traffic can still refute.
     doubtful: Vec<Reported<T>>,
+    /// The number of such reports about relays that had no room.
+    unjudged: u64,
     now: Option<Time>,
 }
 
@@ -116,6 +118,7 @@ impl<T> Audit<T> {
             unattributed: Unattributed::new(budget),
             reports: Vec::new(),
             doubtful: Vec::new(),
+            unjudged: 0,
             now: None,
         }
     }
@@ -142,7 +145,17 @@ impl<T> Audit<T> {
 
     /// Whether a message is on a connection to or from a relay that has shown itself.
     pub(crate) fn is_relayed(&self, message: &Message<'_>) -> bool {
-        message.first_leg.is_some() || self.unattributed.is_front(message.ends()[1])
+        message.first_leg.is_some() || self.is_front(message.ends()[1])
+    }
+
+    /// Whether a relay that has shown itself listens at an endpoint.
+    pub(crate) fn is_front(&self, endpoint: Endpoint) -> bool {
+        self.unattributed.is_front(endpoint)
+    }
+
+    /// The number of messages that a relay may have dropped or answered, and that were too many to report.
+    pub(crate) fn unjudged(&self) -> u64 {
+        self.unjudged
     }
 
     /// The first leg on which a relay has sent a response to a request that it has not passed on.
@@ -211,6 +224,8 @@ impl<T> Audit<T> {
                 receiver(report.first, report.second, report.found);
             } else if self.doubtful.len() < MAX_DOUBTFUL {
                 self.doubtful.push(report);
+            } else if self.unattributed.is_front(report.first.relay) {
+                self.unjudged += 1;
             }
         }
     }

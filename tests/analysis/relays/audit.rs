@@ -212,3 +212,27 @@ fn a_burst_of_equal_writes_is_paired_by_its_correlation_ids() {
     let (_, text) = compared(&burst([-1; 2], Some(3)), &[]);
     assert!(text.contains("sent twice: ProduceRequest v9, message 48") && !text.contains('~'), "{text}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_drop_behind_many_answers_of_the_relay_is_found_or_called_unchecked() {
+    let checked = |answers: i32| {
+        let mut script = relay([FIRST, CHAINED], 0, &[]);
+        let mut id = WRITES;
+        for _ in 0..answers / 10 {
+            for _ in 0..10 {
+                id += 1;
+                script.packet(FIRST, true, TcpSegment::v4(&produce(id, -1, &["refused"])));
+                script.packet(FIRST, false, TcpSegment::v4(&produced(id, &[0])));
+            }
+            id += 1;
+            script.nested_write([FIRST, CHAINED], id);
+        }
+        script.packet(FIRST, true, TcpSegment::v4(&produce(id + 1, -1, &["lost"])));
+        script.close(FIRST);
+        let text = script.output(&["check"]);
+        (text.contains("(relay-drop)"), text.contains("whether a relay dropped"))
+    };
+    assert_eq!(checked(100), (true, false));
+    assert_eq!(checked(10_100), (false, true));
+}

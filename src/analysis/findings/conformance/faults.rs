@@ -191,9 +191,7 @@ impl Conformance<'_> {
                 self.old_index_entries
             ));
         }
-        if let Some(phrase) = self.relays.not_judged() {
-            report.not_judged(phrase);
-        }
+        self.relays.report_omissions(report);
         if let Some(phrase) = self.guesses.phrase(self.catalogue) {
             report.not_judged(phrase);
         }

@@ -54,11 +54,12 @@ pub(in crate::analysis::findings) struct RelayFaults<'c> {
     damaged: Vec<(Vec<u8>, Endpoint)>,
     /// The reports that count unless their legs turn out to have gaps.
     absences: Vec<AuditReport>,
+    /// The number of further ones.
+    unjudged: u64,
     /// The responses whose error was not in the broker's response to the same request, by their numbers.
     refusals: HashMap<u64, Refusal>,
     /// The error codes in all responses, each with its sender unless that is certainly a broker.
     errors: HashSet<(Option<Endpoint>, i64)>,
-    fronts: HashSet<Endpoint>,
     /// The times at which brokers have ended second legs.
     ends: Rows<u64, Time, 0>,
 }
@@ -169,9 +170,9 @@ impl<'c> RelayFaults<'c> {
             changes: RelayChanges::new(catalogue, budget),
             damaged: Vec::new(),
             absences: Vec::new(),
+            unjudged: 0,
             refusals: HashMap::new(),
             errors: HashSet::new(),
-            fronts: HashSet::new(),
             ends: Rows::new(budget),
         }
     }
@@ -204,7 +205,7 @@ impl<'c> RelayFaults<'c> {
     /// Corrects the findings about errors that a relay has sent, and no broker.
     pub fn take_blame(&self, report: &mut Report<'_>) {
         let of_brokers =
-            self.errors.iter().filter(|(from, _)| from.is_none_or(|from| !self.fronts.contains(&from)));
+            self.errors.iter().filter(|(from, _)| from.is_none_or(|from| !self.audit.is_front(from)));
         let of_brokers: HashSet<i64> = of_brokers.map(|(_, code)| *code).collect();
         let relay_of = |number: &u64| {
             self.refusals
@@ -232,6 +233,8 @@ impl<'c> RelayFaults<'c> {
     fn defer(&mut self, report: AuditReport) {
         if self.absences.len() < REMEMBERED {
             self.absences.push(report);
+        } else {
+            self.unjudged += 1;
         }
     }
 
@@ -244,10 +247,19 @@ impl<'c> RelayFaults<'c> {
         self.changes.line()
     }
 
-    pub(super) fn not_judged(&self) -> Option<String> {
-        let messages = self.changes.uncompared;
-        (messages > 0)
-            .then(|| format!("what a relay changes in {}, for lack of memory", counted(messages, "message")))
+    pub(super) fn report_omissions(&self, report: &mut Report<'_>) {
+        if self.changes.uncompared > 0 {
+            let messages = counted(self.changes.uncompared, "message");
+            report.not_judged(format!("what a relay changes in {messages}, for lack of memory"));
+        }
+        let unjudged = self.unjudged + self.audit.unjudged();
+        if unjudged > 0 {
+            report.not_judged(format!(
+                "whether a relay dropped {}, because too many earlier ones were not passed on; \
+                 copy a shorter period with `kdissect cut`",
+                counted(unjudged, "message")
+            ));
+        }
     }
 }
 
@@ -300,8 +312,7 @@ impl Conformance<'_> {
         if let Some(error) = &message.summary.error {
             self.relays.add_errors(message, error.code);
         }
-        let RelayFaults { audit, changes, fronts, .. } = &mut self.relays;
-        fronts.extend(message.first_leg.map(|first| first.relay));
+        let RelayFaults { audit, changes, .. } = &mut self.relays;
         let is_relayed = audit.is_relayed(message);
         let keep = || Kept {
             witness: Witness::of(message, client, is_malformed),
