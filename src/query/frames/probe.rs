@@ -24,11 +24,13 @@ impl FrameInput {
         if begins_with_messages(catalogue, &self.begun) {
             return Ok(true);
         }
-        let limit = budget.bytes() / 2;
+        // The bytes are copied as they grow. The default budget just allows the longest search.
+        let limit = budget.bytes() / 12;
         let mut bytes = self.begun.clone();
         let mut needed = 2 * bytes.len();
         let has_frames = loop {
             let wanted = needed.min(limit).saturating_sub(bytes.len());
+            bytes.try_reserve_exact(wanted)?;
             let count = self.rest.by_ref().take(wanted as u64).read_to_end(&mut bytes)?;
             if bytes.len() == self.begun.len() {
                 return Ok(false);
