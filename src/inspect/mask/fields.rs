@@ -34,6 +34,8 @@ pub(super) struct Fields {
     pub opaque: Vec<Range<usize>>,
     /// The offset of the first name of a config.
     pub first_config: Option<usize>,
+    /// The bytes after the end of the body.
+    pub trailing: Option<Range<usize>>,
     /// Whether a value suggests that it was misread.
     pub has_odd_value: bool,
 }
@@ -69,6 +71,9 @@ impl Fields {
             }
             if tree.field_of(node).secrecy == Secrecy::IfNoConfigName {
                 fields.first_config.get_or_insert(range.start);
+            }
+            if node.is_builtin(builtin::TRAILING) {
+                fields.trailing = Some(range.clone());
             }
             if matches!(node.kind(), Kind::Bytes | Kind::Raw) {
                 fields.opaque.push(node.secret_content(frame));

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::fields::{Fields, only_ends_early, truncated_value};
 use super::runs::{MIN_BINARY, MIN_CHARACTERS, keys, leading_text, runs};
-use super::signs::{Signs, plain_passwords, secrets_of_others};
+use super::signs::{Signs, begins_request_with_secret, plain_passwords, secrets_of_others};
 use super::{Exposed, Seam};
 use crate::inspect::matching::evidence::{BIT, tree_fit};
 use crate::inspect::matching::repair::Repairer;
@@ -152,7 +152,13 @@ impl Doubtful<'_> {
     /// The bytes for which reasons 1 to 3 do not hold.
     fn suspected(&self, fields: &Fields, signs: &Signs, open: &[Range<usize>]) -> Ranges {
         let mut found = self.random_bytes(fields, open);
-        let mut starts = vec![signs.first_certain, fields.first_config];
+        // A size that is too large can end within the next request, where its zeros begin or where the input ends.
+        let next_request = fields
+            .trailing
+            .as_ref()
+            .filter(|trailing| begins_request_with_secret(self.catalogue, &self.bytes()[trailing.start..]));
+        let mut starts =
+            vec![signs.first_certain, fields.first_config, next_request.map(|bytes| bytes.start)];
         // Captures are full of truncated messages. Each of their fields is what it seems to be.
         if !(self.is_named() && self.is_cut()) {
             starts.push(signs.first_likely);

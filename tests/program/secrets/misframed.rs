@@ -263,6 +263,41 @@ fn a_slice_with_a_wrong_size_hides_what_a_stream_does() {
     leaks.none();
 }
 
+fn a_size_that_ends_within_the_next_message_is_not_right(sweep: &Sweep) {
+    let catalogue = Catalogue::embedded();
+    let (mut decoder, mut leaks) = (Decoder::new(&catalogue), Leaks::default());
+    for planted in oldest_and_newest(planted(&mut decoder, false)) {
+        let (frame, needles) = (&planted.frame, planted.needles());
+        let neighbor = if planted.message.0 == Direction::Request { HEARTBEAT } else { HEARTBEAT_RESPONSE };
+        let is_after_secret =
+            |end: &usize| planted.secrets.iter().any(|secret| frame[..*end].ends_with(secret.as_bytes()));
+        for end in sweep.of((0..frame.len()).filter(is_after_secret)) {
+            let swallowed = [&with_size(neighbor, neighbor.len() - 4 + end), &frame[..end]].concat();
+            // In a response, zeros would replace the flag that marks a config as sensitive.
+            let paddings: &[usize] = if neighbor == HEARTBEAT { &[0, 9, 80] } else { &[0] };
+            for &zeros in paddings {
+                let fault = format!("swallowed up to {end}, before {zeros} zeros");
+                let bytes = [&swallowed[..], &vec![0; zeros]].concat();
+                look_for_leaks(&mut decoder, &planted, &needles, (&fault, &bytes), &mut leaks);
+            }
+        }
+    }
+    leaks.none();
+}
+sweep_tests!(a_size_that_ends_within_the_next_message_is_not_right, one_in = 128);
+
+#[test]
+fn trailing_bytes_are_hidden_only_if_they_begin_a_request_with_secrets() {
+    let shows_text = |api_key: u8| {
+        let next = [&[0, 0, 0, 47, 0, api_key][..], b"\0\x02\0\0\0\x07\0\x02me\0\x0bplain-text"].concat();
+        let bytes = with_size(&[HEARTBEAT, &next].concat(), HEARTBEAT.len() - 4 + next.len());
+        let visible = visible(&mut Decoder::new(catalogue()), Wanted::Any, &bytes);
+        visible.windows(10).any(|text| text == b"plain-text")
+    };
+    // DeleteGroups and ExpireDelegationToken.
+    assert_eq!([42, 40].map(shows_text), [true, false]);
+}
+
 /// The block and the JSON of each flawed frame of an input.
 fn diagnoses(decoder: &mut Decoder<'_>, input: &[u8], show_secrets: bool) -> Vec<u8> {
     let catalogue = decoder.catalogue();
