@@ -23,7 +23,7 @@ const STRAY: &[u8] = b"\x9c\x01\xf3\x07";
 const PASSWORD: &str = "quiet-lantern-81";
 
 /// What a reader makes of some bytes.
-#[derive(PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Piece {
     Valid(usize),
     Malformed(usize),

@@ -137,6 +137,30 @@ fn zeros_of_a_message_are_no_padding() {
 }
 
 #[test]
+fn a_response_of_zeros_is_no_padding_beside_a_wrong_size() {
+    let request = |client_id, id| {
+        let mut frame = hostile::request(12, 1, client_id, b"\0\x07billing\0\0\0\x03\0\x02m1");
+        frame[11] = id;
+        frame
+    };
+    let response = |size, id| [&[0, 0, 0, size, 0, 0, 0, id][..], &zeros(6)].concat();
+    for client_id in ["", "x", "till"] {
+        let (first, second) = (request(client_id, 0), request(client_id, 1));
+        let len = first.len();
+        let without_sizes = [&first[..], &response(0, 0), &second, &response(0, 1)].concat();
+        let exchange = [Piece::Valid(len), Piece::Malformed(14)];
+        assert_eq!(pieces(&without_sizes, true), [exchange, exchange].concat(), "{client_id}");
+
+        let counts_itself = [&(len as u32).to_be_bytes(), &first[4..], &response(10, 0), &second].concat();
+        let expected = [Piece::Malformed(len), Piece::Valid(14), Piece::Valid(len)];
+        assert_eq!(pieces(&counts_itself, true), expected, "{client_id}");
+
+        let padded = [&first[..], &zeros(30), &second].concat();
+        assert_eq!(pieces(&padded, true)[1], Piece::Skipped(30), "{client_id}");
+    }
+}
+
+#[test]
 fn padding_is_one_line_and_no_finding() {
     let frame = sample("metadata_request_v12.bin");
     let input = [&frame[..], &zeros(300)].concat();

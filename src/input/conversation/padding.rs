@@ -6,6 +6,7 @@
 //! |---|---|
 //! | the end of a message whose size field is too small | its layout takes in all of them |
 //! | a size field of 0 and the first fields of a message | it is valid, or its repair keeps most of the bytes after them |
+//! | a response with the correlation id 0 | they are as many as its size field or its layout says |
 //! | all that there is | no frame is before or after them |
 
 use super::search::{AfterZeros, CHAIN, Evidence, MAX_SKIPPED};
@@ -65,16 +66,18 @@ impl Conversation {
         }
         let next = self.search_in(catalogue, window).after_zeros(run)?;
         let len = next.map_or(run, |next| next.at);
+        // The size field of the next frame can begin with three zeros.
+        let mut ends = if next.is_none() && run < bytes.len() { run - 3..=run } else { len..=len };
         let is_padding = match next {
             // An empty token has a size field of 0.
             _ if self.authentication.expects_token() && len == MIN_PADDING => false,
+            _ if run < LONG_RUN && ends.any(|end| self.is_answer_of_zeros(catalogue, &bytes[..end])) => false,
             Some(AfterZeros { evidence: Evidence::Header | Evidence::Diagnosis, .. }) => true,
             Some(AfterZeros { evidence: Evidence::ValidGuess, .. }) => {
                 run >= LONG_RUN || !self.is_one_value(decoder, window, scope)
             }
             None if self.progress.messages == 0 => false,
-            _ if run >= LONG_RUN => true,
-            _ if run == bytes.len() => !self.is_answer_of_zeros(catalogue, bytes),
+            _ if run >= LONG_RUN || run == bytes.len() => true,
             _ => {
                 (next.is_some() || self.progress.has_whole_frame && window.offset > 0)
                     && !self.has_message_with_zeros(catalogue, window, run)
@@ -119,7 +122,9 @@ impl Conversation {
                 _ => return Ok(None),
             }
         }
-        if self.takes_in_zeros(decoder, window, zeros_end, scope) {
+        // A size that counts itself takes in the size field of the next frame.
+        let are_next_frame = Frame { bytes: &window.bytes[end - 4..zeros_end], sized: true }.is_whole();
+        if are_next_frame || self.takes_in_zeros(decoder, window, zeros_end, scope) {
             return Ok(None);
         }
         let frames = Frame { bytes: &window.bytes[..end], sized: true };
@@ -159,7 +164,11 @@ impl Conversation {
         if is_named || self.has_header(catalogue, stated) || !self.wanted.needs_guesses() {
             return is_named;
         }
-        let fills = |at| filling_response(catalogue, Frame::unsized_bytes(&window.bytes[at..end])).is_some();
+        // Without a size field, the API key of a request can pass for the length of all bytes after it.
+        let fills = |at| {
+            filling_response(catalogue, Frame::unsized_bytes(&window.bytes[at..end]))
+                .is_some_and(|fit| at > 0 || !fit.is_opaque())
+        };
         match filling_response(catalogue, stated) {
             Some(fit) => !fit.is_significant() && self.is_one_value(decoder, window, scope),
             None => header_offsets.into_iter().any(fills) || self.is_one_value(decoder, window, scope),
