@@ -33,6 +33,8 @@ pub(super) const MAX_SKIPPED: usize = 64 << 20;
 const MAX_FIRST_BYTE: u8 = 7;
 /// The size of the largest frame for which more of the input is read. Most four bytes of other data say more.
 const MAX_AWAITED_SIZE: i32 = 16 << 20;
+/// Larger sizes are more often two small int16 values.
+pub(super) const USUAL_SIZE: i32 = 1 << 16;
 /// The number of bytes that a search may decode at first, and for each offset. This keeps its time linear.
 const INITIAL_WORK: usize = 16 << 20;
 const WORK_PER_OFFSET: usize = 64;
@@ -249,7 +251,7 @@ impl<'s> FrameSearch<'s> {
         if self.wanted == Wanted::Requests || !is_next(first, second) || !is_next(second, third) {
             return false;
         }
-        self.work += WORK_PER_GUESS;
+        self.work += WORK_PER_GUESS + first.bytes.len();
         let best = responses(self.catalogue, first).first().map(|best| best.fit);
         best.is_some_and(|fit| self.is_sound(fit) && !fit.has_unlikely_value)
     }
@@ -272,6 +274,10 @@ impl<'s> FrameSearch<'s> {
         // Binary files are full of small numbers and zeros, which would use up the tries.
         let has_names = has_client_name(frame)
             || api.0 != PRODUCE && frame.content().get(8..10).is_some_and(|len| len == [0xff; 2]);
+        // Trying a long frame takes seconds.
+        if !has_names && frame.size() >= Some(USUAL_SIZE) {
+            return None;
+        }
         let is_delimited = match next {
             _ if is_last => true,
             _ if begins_with_zeros(rest) && has_names => self.is_boundary(rest),
@@ -335,7 +341,7 @@ impl<'s> FrameSearch<'s> {
         if !self.wanted.needs_guesses() {
             return None;
         }
-        self.work += WORK_PER_GUESS;
+        self.work += WORK_PER_GUESS + frame.bytes.len();
         let fit = filling_response(self.catalogue, frame)?;
         let valid = Valid {
             direction: Direction::Response,

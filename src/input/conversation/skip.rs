@@ -2,7 +2,7 @@
 //! skipped.
 
 use super::boundary::{self, Plausibility};
-use super::search::{CHAIN, FoundFrame, FrameSearch, MAX_SKIPPED, is_distinct};
+use super::search::{CHAIN, FoundFrame, FrameSearch, MAX_SKIPPED, USUAL_SIZE, is_distinct};
 use super::split::{Body, Outcome, Role, Split, Support, Window, WindowEnd, sizes_agree};
 use super::{Conversation, Decoded, Extent, Framing, Needed, Reason, Upcoming};
 use crate::inspect::mask::{Exposed, Seam};
@@ -17,8 +17,6 @@ use crate::protocol::tree::Tree;
 
 /// The number of bytes by which senders miscount a size.
 pub(super) const MAX_MISCOUNT: u32 = 16;
-/// Larger sizes are more often two small int16 values.
-const USUAL_SIZE: i32 = 1 << 16;
 /// The length of a size field and a correlation id.
 const MIN_MESSAGE_LEN: usize = 8;
 
