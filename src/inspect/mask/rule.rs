@@ -90,6 +90,10 @@ impl Doubtful<'_> {
     fn mask_of_valid_guess(&self, fields: &Fields) -> Option<Ranges> {
         let (bytes, len) = (self.bytes(), self.message.len);
         let mut suspected = Vec::new();
+        // Without a size field, it can begin with the end of a text that the previous size has cut off.
+        if self.seam.0 > 0 {
+            suspected.push(0..leading_text(bytes).len());
+        }
         if fields.records.is_empty() {
             let own = tree_fit(self.tree, bytes).map_or(i32::MIN, |fit| fit.evidence);
             suspected.extend(secrets_of_others(self.catalogue, bytes, own.saturating_sub(RIVAL_MARGIN)));
@@ -181,9 +185,15 @@ impl Doubtful<'_> {
 
     /// Whether its header, its request or the user names a type without secrets.
     fn is_named(&self) -> bool {
-        let Exposed { frame, guess, .. } = *self.message;
-        let begins_with_text = frame.sized && leading_text(frame.bytes).len() >= MIN_CHARACTERS;
-        guess.is_none() && !begins_with_text && self.is_harmless() && self.has_credible_header()
+        self.message.guess.is_none()
+            && !self.has_text_as_size()
+            && self.is_harmless()
+            && self.has_credible_header()
+    }
+
+    /// Whether its size field is text, so that it may begin within a value.
+    fn has_text_as_size(&self) -> bool {
+        self.message.frame.sized && leading_text(self.message.frame.bytes).len() >= MIN_CHARACTERS
     }
 
     /// Whether it is valid as far as its input goes, and that ends before its frame does.
@@ -277,6 +287,7 @@ impl Doubtful<'_> {
             |found: &Candidate| self.catalogue.can_carry_secret(found.direction, found.api_key, None);
         let Some((key, version)) = self.heading.api_key.zip(self.heading.api_version) else { return false };
         if self.is_valid()
+            || self.has_text_as_size() && !self.is_harmless()
             || guess.is_some_and(|others| !self.is_harmless() || others.iter().any(has_secrets))
         {
             return false;

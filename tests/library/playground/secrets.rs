@@ -89,6 +89,8 @@ fn check_wrong_lengths(sweep: &Sweep, with_secrets: bool) {
                     repairs += 1;
                     ways.push(("repair", repaired));
                 }
+                // Another repair can move bytes into an empty token.
+                Some(_) if name.contains("sasl") => {}
                 // Another repair changes the message, so that one byte does not bring it back.
                 Some(other) => assert!(with_secrets || link_to(&other).hidden == 0, "{name} at {at}"),
                 None => {}
