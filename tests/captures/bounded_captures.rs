@@ -470,8 +470,7 @@ fn input_that_is_not_a_capture_is_rejected_early() {
                 assert!(written < 64 << 20, "the input is not rejected");
             }
         };
-        // Megabytes of it are searched for frames, as the budget allows.
-        let ran = list(60, endless);
+        let ran = list(5, endless);
         assert_eq!(ran.status, Some(2), "{}", ran.errors);
         assert!(ran.errors.contains("packet capture"), "{}", ran.errors);
     }
