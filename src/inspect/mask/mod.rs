@@ -55,10 +55,14 @@ impl<'e> Exposed<'e> {
     }
 }
 
-/// The number of characters that the previous message of a stream ends with, if that is doubtful. A wrong size field
-/// can divide a run.
+/// The end of the previous message of a stream, if that is doubtful.
 #[derive(Clone, Copy, Default, Debug)]
-pub(crate) struct Seam(u8);
+pub(crate) struct Seam {
+    /// The number of characters that it ends with. A wrong size field can divide a run.
+    characters: u8,
+    /// Whether the next bytes can be the rest of a message with secrets.
+    may_divide_secrets: bool,
+}
 
 /// Masks the messages of an input.
 #[derive(Default)]
@@ -118,7 +122,11 @@ impl Masker {
             };
             // After a repair, reading can go on where the size field says.
             let stated_end = message.frame.bytes.len().min(message.len);
-            *seam = Seam(characters_before(message.len).max(characters_before(stated_end)));
+            let is_adrift = !tree.is_sound() && !heading.placement.is_delimited;
+            *seam = Seam {
+                characters: characters_before(message.len).max(characters_before(stated_end)),
+                may_divide_secrets: is_adrift && (!doubtful.is_harmless() || doubtful.may_be_rest()),
+            };
             tree.set_mask(message.frame.bytes, mask);
             heading.forget_hidden(message.frame, tree);
         }

@@ -91,7 +91,7 @@ impl Doubtful<'_> {
         let (bytes, len) = (self.bytes(), self.message.len);
         let mut suspected = Vec::new();
         // Without a size field, it can begin with the end of a text that the previous size has cut off.
-        if self.seam.0 > 0 {
+        if self.seam.characters > 0 {
             suspected.push(0..leading_text(bytes).len());
         }
         if fields.records.is_empty() {
@@ -163,6 +163,7 @@ impl Doubtful<'_> {
             .filter(|trailing| begins_request_with_secret(self.catalogue, &self.bytes()[trailing.start..]));
         let mut starts =
             vec![signs.first_certain, fields.first_config, next_request.map(|bytes| bytes.start)];
+        starts.push(self.may_be_rest().then_some(0));
         // Captures are full of truncated messages. Each of their fields is what it seems to be.
         if !(self.is_named() && self.is_cut()) {
             starts.push(signs.first_likely);
@@ -189,6 +190,11 @@ impl Doubtful<'_> {
             && !self.has_text_as_size()
             && self.is_harmless()
             && self.has_credible_header()
+    }
+
+    /// Whether it can be the rest of a message with secrets, any of which would pass for a name.
+    pub fn may_be_rest(&self) -> bool {
+        self.seam.may_divide_secrets && !self.is_named() && !names_client(self.message.frame)
     }
 
     /// Whether its size field is text, so that it may begin within a value.
@@ -219,7 +225,7 @@ impl Doubtful<'_> {
         let mut found = Vec::new();
         for range in ranges {
             let first = leading_text(&following[range.start..range.end.min(range.start + MIN_CHARACTERS)]);
-            if range.start == 0 && usize::from(self.seam.0) + first.len() >= MIN_CHARACTERS {
+            if range.start == 0 && usize::from(self.seam.characters) + first.len() >= MIN_CHARACTERS {
                 found.push(0..first.len());
             }
             let end = if range.end == len { following.len().min(len + MIN_BINARY) } else { range.end };
@@ -229,7 +235,7 @@ impl Doubtful<'_> {
     }
 
     /// Whether the type that it was decoded as has no place for a secret.
-    fn is_harmless(&self) -> bool {
+    pub fn is_harmless(&self) -> bool {
         match &self.tree.read_as {
             ReadAs::Other => false,
             ReadAs::Payload(payload) => {

@@ -243,6 +243,8 @@ fn a_slice_with_a_wrong_size_hides_what_a_stream_does() {
     let mut leaks = Leaks::default();
     let all = planted(&mut decoder, false);
     for (name, size) in [
+        ("CreateDelegationTokenResponse v0", 49),
+        ("CreateTopicsResponse v6", 242),
         ("CreateTopicsResponse v6", 275),
         ("SaslAuthenticateResponse v1", 38),
         ("DescribeConfigsResponse v0", 151),
