@@ -264,10 +264,16 @@ impl Doubtful<'_> {
         (key == SASL_AUTHENTICATE || Rules::get().is_handshake(key)).then_some(header_end)
     }
 
-    /// Any small numbers pass for the header of Produce, Fetch, ListOffsets or Metadata. A client id confirms it.
+    /// Any small numbers pass for the header of Produce, Fetch, ListOffsets or Metadata, and for one of version 0. A
+    /// client id confirms it.
     fn has_credible_header(&self) -> bool {
-        self.tree.read_as != ReadAs::Request
-            || self.heading.api_key.is_some_and(|key| key > METADATA)
+        if self.tree.read_as != ReadAs::Request {
+            return true;
+        }
+        if self.heading.header_version == Some(0) {
+            return self.tree.is_sound();
+        }
+        self.heading.api_key.is_some_and(|key| key > METADATA)
             || names_client(self.message.frame)
             || self.heading.client_id.is_none() && !self.tree.is_doubted()
     }

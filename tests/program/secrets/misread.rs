@@ -141,6 +141,15 @@ fn a_value_with_an_int32_length_is_not_shown_as_the_next_name() {
 }
 
 #[test]
+fn a_header_without_a_client_id_shows_no_trailing_text() {
+    // A response whose correlation id 7 is an int16 begins like ControlledShutdown v0.
+    let rest = [&b"\0\x02\x08shown-0\x02"[..], &[0; 35], b"\x11", PASSWORDS[0].as_bytes(), &[0; 3]].concat();
+    assert_hidden(PASSWORDS[0].as_bytes(), &sized(&[&b"\0\x07\0\0\0\0\0\0"[..], &rest].concat()));
+    let with_client_id = plain_view(&request(b"\0\x07\0\x01", &rest));
+    assert!(String::from_utf8_lossy(&with_client_id).contains(PASSWORDS[0]));
+}
+
+#[test]
 fn a_value_is_not_shown_as_its_missing_name() {
     let with = |name: &[u8], value: &str| {
         let configs =
