@@ -81,7 +81,7 @@ fn extend(data_set: &Path) {
 
 #[test]
 fn an_export_of_an_earlier_release_can_be_repeated() {
-    let releases = ["3.0.0-bdec66b1", "4.0.0-62d416f7"];
+    let releases = ["3.0.0-bdec66b1", "4.0.0-62d416f7", "4.1.0-7502ef03"];
     let exports = [
         ("data_set", "parquet", "captures/java_errors.pcap"),
         ("records_parquet", "parquet", "orders-0"),
