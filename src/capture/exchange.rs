@@ -298,13 +298,14 @@ impl<T: Default> Exchange<T> {
         Some((heading, Identity::Response(request)))
     }
 
-    /// Masks a message of a `sender` that was decoded into `tree`. `sent` includes what its size field leaves out.
+    /// Masks a message of a `sender` that was decoded into `tree`. `sent` includes what its size field leaves out,
+    /// and it `has_gap` if the capture lacks some of its bytes.
     #[inline]
     pub(super) fn conceal(
         &mut self,
         (decoder, masker): (&mut Decoder<'_>, &mut Masker),
         sender: Direction,
-        (frame, sent): (Frame<'_>, &[u8]),
+        (frame, sent, has_gap): (Frame<'_>, &[u8], bool),
         (heading, identity): &mut (Heading, Identity<T>),
         tree: &mut Tree,
     ) {
@@ -321,8 +322,14 @@ impl<T: Default> Exchange<T> {
             let mut waiting = overtaken.clone().chain([&self.pending]);
             sender == Direction::Response && waiting.any(|requests| requests.awaits_secret(catalogue))
         };
-        let message =
-            Exposed { len: sent.len(), following: sent, guess, awaits_secret, ..Exposed::named(frame) };
+        let message = Exposed {
+            len: sent.len(),
+            following: sent,
+            has_gap,
+            guess,
+            awaits_secret,
+            ..Exposed::named(frame)
+        };
         masker.conceal(decoder, &message, &mut self.seams[sender as usize], heading, tree);
     }
 

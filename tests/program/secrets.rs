@@ -19,6 +19,8 @@ mod parts;
 mod plant;
 mod real_lengths;
 mod repaired;
+mod reused;
+mod seams;
 mod texts;
 mod token_pieces;
 mod valid;

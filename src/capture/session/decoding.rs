@@ -81,7 +81,8 @@ impl<'c> MessageDecoder<'c> {
         decoded.0.placement =
             Placement { rival: extent.placement.rival.or(decoded.0.placement.rival), ..extent.placement };
         let tools = (&mut self.decoder, &mut self.masker);
-        conn.exchange.conceal(tools, side.sends(), (frame, bytes), &mut decoded, &mut self.tree);
+        let has_gap = extent.missing > 0 || extent.not_kept > 0;
+        conn.exchange.conceal(tools, side.sends(), (frame, bytes, has_gap), &mut decoded, &mut self.tree);
         let (heading, identity) = decoded;
         DecodedFrame { number: self.count, frame, input: bytes, extent, flow, side, heading, identity }
     }

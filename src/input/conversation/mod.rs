@@ -154,6 +154,7 @@ pub struct Conversation {
     tries: Tries,
     authentication: Authentication,
     masker: Masker,
+    /// Both directions share it, since the rest of a request can pass for a response.
     seam: Seam,
     /// The mask of the bytes that the size field of the previous message leaves out.
     mask_of_rest: Vec<Range<usize>>,
@@ -578,6 +579,7 @@ impl Conversation {
             len,
             following: window,
             is_delimited: extent.len.is_some() || begins_with_frame(&window[len..]),
+            has_gap: false,
             guess,
             awaits_secret: &|| self.pairing.pending.awaits_secret(catalogue),
         };

@@ -5,7 +5,7 @@ use super::boundary::{self, Plausibility};
 use super::search::{CHAIN, FoundFrame, FrameSearch, MAX_SKIPPED, USUAL_SIZE, is_distinct};
 use super::split::{Body, Outcome, Role, Split, Support, Window, WindowEnd, sizes_agree};
 use super::{Conversation, Decoded, Extent, Framing, Needed, Reason, Upcoming};
-use crate::inspect::mask::{Exposed, Seam};
+use crate::inspect::mask::Exposed;
 use crate::inspect::matching::judge::filling_response;
 use crate::inspect::matching::missing_start::MissingStart;
 use crate::inspect::matching::ranking::{Ranking, Scope};
@@ -212,11 +212,12 @@ impl Conversation {
         let frame = Frame::unsized_bytes(&window[..len]);
         let mut heading = decoder.unrecognized(frame, tree);
         if let Skipped::Padding = reason {
-            self.seam = Seam::default();
             tree.set_mask(frame.bytes, Vec::new());
         } else {
             let exposed = Exposed { following: window, guess: Some(&[]), ..Exposed::named(frame) };
-            self.masker.conceal(decoder, &exposed, &mut self.seam, &mut heading, tree);
+            // Bytes that are no message neither raise a doubt about the next one nor end it.
+            let mut seam = self.seam;
+            self.masker.conceal(decoder, &exposed, &mut seam, &mut heading, tree);
         }
         self.progress.bytes += len as u64;
         self.progress.is_adrift = false;

@@ -34,8 +34,8 @@ pub(super) struct Fields {
     pub opaque: Vec<Range<usize>>,
     /// The offset of the first name of a config.
     pub first_config: Option<usize>,
-    /// The bytes after the end of the body.
-    pub trailing: Option<Range<usize>>,
+    /// The bytes after the end of the body, and after that of a message within an envelope.
+    pub trailing: Vec<Range<usize>>,
     /// Whether a value suggests that it was misread.
     pub has_odd_value: bool,
 }
@@ -73,7 +73,7 @@ impl Fields {
                 fields.first_config.get_or_insert(range.start);
             }
             if node.is_builtin(builtin::TRAILING) {
-                fields.trailing = Some(range.clone());
+                fields.trailing.push(range.clone());
             }
             if matches!(node.kind(), Kind::Bytes | Kind::Raw) {
                 fields.opaque.push(node.secret_content(frame));

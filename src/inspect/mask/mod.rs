@@ -20,8 +20,8 @@ use super::matching::Candidate;
 use crate::protocol::decode::{Decoder, Frame, Heading};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
+use fields::Fields;
 use rule::Doubtful;
-use runs::MIN_CHARACTERS;
 use signs::may_hold_login;
 
 /// A message that has been decoded, and what its input says about it.
@@ -34,6 +34,8 @@ pub(crate) struct Exposed<'e> {
     pub following: &'e [u8],
     /// Whether it is the last message of its input, or is followed by one.
     pub is_delimited: bool,
+    /// Whether the capture lacks some of its bytes. That says nothing against its size field.
+    pub has_gap: bool,
     /// The messages that it may be, unless its header, its request or the user names its type.
     pub guess: Option<&'e [Candidate]>,
     /// Whether an earlier request still waits for a response with a secret, which it could be.
@@ -49,19 +51,21 @@ impl<'e> Exposed<'e> {
             len: following.len(),
             following,
             is_delimited: true,
+            has_gap: false,
             guess: None,
             awaits_secret: &|| false,
         }
     }
 }
 
-/// The end of the previous message of a stream, if that is doubtful.
-#[derive(Clone, Copy, Default, Debug)]
-pub(crate) struct Seam {
-    /// The number of characters that it ends with. A wrong size field can divide a run.
-    characters: u8,
-    /// Whether the next bytes can be the rest of a message with secrets.
-    may_divide_secrets: bool,
+/// The place in a stream at which its next message begins. A capture has one stream for each direction.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub(crate) enum Seam {
+    #[default]
+    Certain,
+    /// The next bytes can be the rest of a message with secrets, any of which would pass for a name. Only a valid frame
+    /// ends this doubt.
+    Doubtful,
 }
 
 /// Masks the messages of an input.
@@ -98,11 +102,11 @@ impl Masker {
         heading: &mut Heading,
         tree: &mut Tree,
     ) {
-        let before = std::mem::take(seam);
         let is_guess = message.guess.is_some()
             || heading.placement.rival.is_some()
             || heading.direction == Direction::Request && may_hold_login(message.frame);
         let is_plain = !is_guess
+            && *seam == Seam::Certain
             && message.len == message.frame.bytes.len()
             && tree.is_sound()
             && !tree.root_layout().is_some_and(|layout| layout.is_sensitive);
@@ -113,22 +117,16 @@ impl Masker {
         if decoder.limits.shows_secrets || decoder.is_for_names {
             return;
         }
-        let doubtful =
-            Doubtful { catalogue: decoder.catalogue(), message, heading, tree, is_guess, seam: before };
-        if let Some(mask) = doubtful.mask(&mut self.work) {
-            let characters_before = |end: usize| {
-                let last = message.following[..end].iter().rev().take(MIN_CHARACTERS);
-                last.take_while(|byte| !byte.is_ascii_control()).count() as u8
-            };
-            // After a repair, reading can go on where the size field says.
-            let stated_end = message.frame.bytes.len().min(message.len);
-            let is_adrift = !tree.is_sound() && !heading.placement.is_delimited;
-            *seam = Seam {
-                characters: characters_before(message.len).max(characters_before(stated_end)),
-                may_divide_secrets: is_adrift && (!doubtful.is_harmless() || doubtful.may_be_rest()),
-            };
-            tree.set_mask(message.frame.bytes, mask);
-            heading.forget_hidden(message.frame, tree);
+        let fields = Fields::of(message.frame.bytes, tree, is_guess);
+        let doubtful = Doubtful { catalogue: decoder.catalogue(), message, heading, tree, fields, is_guess };
+        if doubtful.is_valid_frame() {
+            *seam = Seam::Certain;
         }
+        let Some(mask) = doubtful.mask(*seam, &mut self.work) else { return };
+        if doubtful.may_go_on_with_secrets() {
+            *seam = Seam::Doubtful;
+        }
+        tree.set_mask(message.frame.bytes, mask);
+        heading.forget_hidden(message.frame, tree);
     }
 }

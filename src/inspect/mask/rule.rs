@@ -4,14 +4,14 @@ use std::ops::Range;
 
 use super::fields::{Fields, only_ends_early, truncated_value};
 use super::runs::{MIN_BINARY, MIN_CHARACTERS, keys, leading_text, runs};
-use super::signs::{Signs, begins_request_with_secret, plain_passwords, secrets_of_others};
+use super::signs::{Signs, plain_passwords, secrets_of_others};
 use super::{Exposed, Seam};
 use crate::inspect::matching::evidence::{BIT, tree_fit};
 use crate::inspect::matching::repair::Repairer;
 use crate::inspect::matching::{Candidate, names_client};
 use crate::protocol::api_keys::{METADATA, SASL_AUTHENTICATE};
 use crate::protocol::decode::fragment::entry_runs;
-use crate::protocol::decode::{Decoder, Heading, Rival};
+use crate::protocol::decode::{Decoder, Frame, Heading, Rival};
 use crate::protocol::layout::{Catalogue, builtin};
 use crate::protocol::schema::{Bindings, Form, Rules};
 use crate::protocol::tree::{ReadAs, Tree};
@@ -28,23 +28,23 @@ pub(super) struct Doubtful<'d> {
     pub message: &'d Exposed<'d>,
     pub heading: &'d Heading,
     pub tree: &'d Tree,
+    pub fields: Fields,
     /// Whether its type or its extent is not certain.
     pub is_guess: bool,
-    pub seam: Seam,
 }
 
 impl Doubtful<'_> {
-    /// The ranges to hide, in ascending order. `None` if the marks of the decoder suffice. `work` counts the steps of
-    /// searches for a repair.
+    /// The ranges to hide, in ascending order. `None` if the marks of the decoder suffice. `seam` is where it begins, and
+    /// `work` counts the steps of searches for a repair.
     #[cold]
-    pub fn mask(&self, work: &mut usize) -> Option<Ranges> {
-        let fields = Fields::of(self.message.frame.bytes, self.tree, self.is_guess);
-        if self.is_valid() {
+    pub fn mask(&self, seam: Seam, work: &mut usize) -> Option<Ranges> {
+        let fields = &self.fields;
+        if self.is_valid() && seam == Seam::Certain {
             if self.is_harmless() && !self.is_guess {
                 return None;
             }
-            if !self.has_first_error(&fields) {
-                return if self.is_guess { self.mask_of_valid_guess(&fields) } else { None };
+            if !self.has_first_error() {
+                return if self.is_guess { self.mask_of_valid_guess() } else { None };
             }
         }
         let all = 0..self.message.len;
@@ -59,6 +59,16 @@ impl Doubtful<'_> {
         };
         hidden.extend(batches.iter().filter(has_sign).cloned());
         let open = without(&open, &batches);
+        if seam == Seam::Doubtful {
+            // The previous size field can divide a run.
+            let rest_of_run = within(&open, 0..leading_text(self.bytes()).len());
+            hidden.extend(rest_of_run.chain(self.runs_in(&open)).chain(self.short_secrets(&[])));
+            return Some(merged(hidden));
+        }
+        // No reason holds for these bytes, since they can be left over from any earlier message.
+        for behind in self.behind_body() {
+            hidden.extend(self.runs_in(&Vec::from_iter(within(&open, behind))));
+        }
         let signs = Signs::of(self.bytes(), &open);
         // The length of a truncated value is a number, even if random bytes follow it.
         let last_length = truncated_value(self.message.frame.bytes, self.tree).filter(|_| self.is_named());
@@ -69,15 +79,13 @@ impl Doubtful<'_> {
             return Some(merged(hidden));
         }
 
-        let suspected = self.suspected(&fields, &signs, &open);
+        let suspected = self.suspected(&signs, &open);
         let runs_beside = |shown: &[Range<usize>]| self.runs_in(&without(&open, &without(shown, &suspected)));
         // Reasons 1 and 3 hold for the whole message.
         let mut runs = runs_beside(all);
-        if self.has_only_stray_bytes() {
-            runs = runs_beside(std::slice::from_ref(&(0..self.message.frame.bytes.len())));
-        } else if !self.is_settled() {
+        if !self.is_settled() {
             // Reason 2: names and ids.
-            let beside_names = runs_beside(&self.names(fields));
+            let beside_names = runs_beside(&self.names());
             if beside_names != runs && !self.has_harmless_repair(work) {
                 runs = beside_names;
             }
@@ -86,14 +94,37 @@ impl Doubtful<'_> {
         Some(merged(hidden))
     }
 
+    /// Whether it is a valid frame with a right size, which the rest of another message does not happen to be.
+    pub fn is_valid_frame(&self) -> bool {
+        self.message.frame.sized && self.is_valid() && !self.has_first_error()
+    }
+
+    /// Whether its end is in doubt, and its last bytes can belong to a message with secrets.
+    pub fn may_go_on_with_secrets(&self) -> bool {
+        if self.heading.placement.is_delimited || self.message.has_gap {
+            return false;
+        }
+        // A size that is too large can end within the next message, whose type is unknown.
+        let begins_frame = |behind: &Range<usize>| {
+            Frame { bytes: &self.bytes()[behind.start..], sized: true }.has_plausible_size()
+        };
+        !self.is_named() || (self.message.awaits_secret)() || self.behind_body().iter().any(begins_frame)
+    }
+
+    /// The bytes after a complete body, whether or not the size field counts them.
+    fn behind_body(&self) -> Ranges {
+        let frame_len = self.message.frame.bytes.len();
+        let trailing = &self.fields.trailing;
+        let is_complete = self.tree.is_sound() || trailing.last().is_some_and(|last| last.end == frame_len);
+        let end = if is_complete { self.message.len } else { frame_len };
+        merged(trailing.iter().cloned().chain(std::iter::once(frame_len..end)))
+    }
+
     /// A guess without a first error shows what a valid message does, unless its bytes give a reason to doubt it.
-    fn mask_of_valid_guess(&self, fields: &Fields) -> Option<Ranges> {
+    fn mask_of_valid_guess(&self) -> Option<Ranges> {
+        let fields = &self.fields;
         let (bytes, len) = (self.bytes(), self.message.len);
         let mut suspected = Vec::new();
-        // Without a size field, it can begin with the end of a text that the previous size has cut off.
-        if self.seam.characters > 0 {
-            suspected.push(0..leading_text(bytes).len());
-        }
         if fields.records.is_empty() {
             let own = tree_fit(self.tree, bytes).map_or(i32::MIN, |fit| fit.evidence);
             suspected.extend(secrets_of_others(self.catalogue, bytes, own.saturating_sub(RIVAL_MARGIN)));
@@ -107,7 +138,7 @@ impl Doubtful<'_> {
         let mut public = Vec::new();
         if self.is_harmless() {
             let open = without(&without(std::slice::from_ref(&(0..len)), &fields.records), &fields.evident);
-            suspected.extend(self.random_bytes(fields, &open));
+            suspected.extend(self.random_bytes(&open));
             let signs = Signs::of(bytes, &open);
             suspected
                 .extend([signs.first_certain, signs.first_likely].into_iter().flatten().map(|at| at..len));
@@ -122,8 +153,8 @@ impl Doubtful<'_> {
     }
 
     /// The bytes that are as random as a key, other than names.
-    fn random_bytes(&self, fields: &Fields, open: &[Range<usize>]) -> Ranges {
-        without(&merged(open.iter().flat_map(|range| keys(self.bytes(), range.clone()))), &fields.names)
+    fn random_bytes(&self, open: &[Range<usize>]) -> Ranges {
+        without(&merged(open.iter().flat_map(|range| keys(self.bytes(), range.clone()))), &self.fields.names)
     }
 
     fn bytes(&self) -> &[u8] {
@@ -135,9 +166,9 @@ impl Doubtful<'_> {
     }
 
     /// Whether a valid message may have been misread. One byte too many moves the flag that marks a config as sensitive.
-    fn has_first_error(&self, fields: &Fields) -> bool {
+    fn has_first_error(&self) -> bool {
         let may_be_shifted = !self.is_harmless() && self.heading.placement.rival == Some(Rival::Boundary);
-        self.tree.is_doubted() || fields.has_odd_value || may_be_shifted
+        self.tree.is_doubted() || self.fields.has_odd_value || may_be_shifted
     }
 
     /// The secrets that are hidden however short they are: one in which the input ends, and passwords in SASL messages.
@@ -154,16 +185,10 @@ impl Doubtful<'_> {
     }
 
     /// The bytes for which reasons 1 to 3 do not hold.
-    fn suspected(&self, fields: &Fields, signs: &Signs, open: &[Range<usize>]) -> Ranges {
-        let mut found = self.random_bytes(fields, open);
-        // A size that is too large can end within the next request, where its zeros begin or where the input ends.
-        let next_request = fields
-            .trailing
-            .as_ref()
-            .filter(|trailing| begins_request_with_secret(self.catalogue, &self.bytes()[trailing.start..]));
-        let mut starts =
-            vec![signs.first_certain, fields.first_config, next_request.map(|bytes| bytes.start)];
-        starts.push(self.may_be_rest().then_some(0));
+    fn suspected(&self, signs: &Signs, open: &[Range<usize>]) -> Ranges {
+        let fields = &self.fields;
+        let mut found = self.random_bytes(open);
+        let mut starts = vec![signs.first_certain, fields.first_config];
         // Captures are full of truncated messages. Each of their fields is what it seems to be.
         if !(self.is_named() && self.is_cut()) {
             starts.push(signs.first_likely);
@@ -176,10 +201,10 @@ impl Doubtful<'_> {
     }
 
     /// The client id, and the names and ids before the first error and any place for a secret.
-    fn names(&self, fields: Fields) -> Ranges {
-        let mut names = [fields.names, fields.ids].concat();
+    fn names(&self) -> Ranges {
+        let mut names = [&self.fields.names[..], &self.fields.ids].concat();
         if self.is_named() || self.is_valid() {
-            names.extend(fields.others);
+            names.extend_from_slice(&self.fields.others);
         }
         merged(names.into_iter().chain(self.header()))
     }
@@ -192,11 +217,6 @@ impl Doubtful<'_> {
             && self.has_credible_header()
     }
 
-    /// Whether it can be the rest of a message with secrets, any of which would pass for a name.
-    pub fn may_be_rest(&self) -> bool {
-        self.seam.may_divide_secrets && !self.is_named() && !names_client(self.message.frame)
-    }
-
     /// Whether its size field is text, so that it may begin within a value.
     fn has_text_as_size(&self) -> bool {
         self.message.frame.sized && leading_text(self.message.frame.bytes).len() >= MIN_CHARACTERS
@@ -207,27 +227,26 @@ impl Doubtful<'_> {
         self.message.frame.sized && !self.message.frame.is_whole() && only_ends_early(self.tree)
     }
 
-    /// Whether reason 1 holds for its frame, which is valid, and only the bytes before the next frame are in doubt.
+    /// Whether its frame is valid, and only the bytes before the next frame are in doubt.
     fn has_only_stray_bytes(&self) -> bool {
-        let Exposed { frame, len, awaits_secret, .. } = *self.message;
-        let is_delimited = frame.is_whole() && len > frame.bytes.len() && self.heading.placement.is_delimited;
-        is_delimited && self.tree.is_sound() && self.is_named() && !awaits_secret()
+        let Exposed { frame, len, .. } = *self.message;
+        frame.is_whole()
+            && len > frame.bytes.len()
+            && self.heading.placement.is_delimited
+            && self.tree.is_sound()
     }
 
     /// Whether reason 1 holds.
     fn is_settled(&self) -> bool {
-        self.is_named() && (self.is_cut() || self.has_right_size()) && !(self.message.awaits_secret)()
+        let has_certain_body = self.is_cut() || self.has_right_size() || self.has_only_stray_bytes();
+        self.is_named() && has_certain_body && !(self.message.awaits_secret)()
     }
 
-    /// The runs in some ranges of the message. The bytes around it can complete one.
+    /// The runs in some ranges of the message. The bytes after it can complete one.
     fn runs_in(&self, ranges: &[Range<usize>]) -> Vec<Range<usize>> {
         let Exposed { len, following, .. } = *self.message;
         let mut found = Vec::new();
         for range in ranges {
-            let first = leading_text(&following[range.start..range.end.min(range.start + MIN_CHARACTERS)]);
-            if range.start == 0 && usize::from(self.seam.characters) + first.len() >= MIN_CHARACTERS {
-                found.push(0..first.len());
-            }
             let end = if range.end == len { following.len().min(len + MIN_BINARY) } else { range.end };
             found.extend(within(&runs(following, range.start..end), range.clone()));
         }
@@ -235,7 +254,7 @@ impl Doubtful<'_> {
     }
 
     /// Whether the type that it was decoded as has no place for a secret.
-    pub fn is_harmless(&self) -> bool {
+    fn is_harmless(&self) -> bool {
         match &self.tree.read_as {
             ReadAs::Other => false,
             ReadAs::Payload(payload) => {
@@ -299,7 +318,6 @@ impl Doubtful<'_> {
             |found: &Candidate| self.catalogue.can_carry_secret(found.direction, found.api_key, None);
         let Some((key, version)) = self.heading.api_key.zip(self.heading.api_version) else { return false };
         if self.is_valid()
-            || self.has_text_as_size() && !self.is_harmless()
             || guess.is_some_and(|others| !self.is_harmless() || others.iter().any(has_secrets))
         {
             return false;

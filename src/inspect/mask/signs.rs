@@ -6,7 +6,7 @@ use super::runs::{leading_text, text_runs};
 use crate::inspect::matching::evidence::{BIT, body_fit, is_text};
 use crate::inspect::matching::repair::Message;
 use crate::protocol::api_keys::{PRODUCE, SASL_AUTHENTICATE};
-use crate::protocol::codec::frame::{client_id, request_header};
+use crate::protocol::codec::frame::client_id;
 use crate::protocol::codec::primitive::{uint32, uvarint};
 use crate::protocol::decode::fast::extent::fills;
 use crate::protocol::decode::payload::token_sender;
@@ -104,14 +104,6 @@ pub(super) fn plain_passwords(bytes: &[u8], start: usize) -> impl Iterator<Item 
         let password_at = at + user.len() + 2;
         (!user.is_empty()).then_some(password_at..password_at + password.len())
     })
-}
-
-/// Whether bytes begin with the size field and the header of a request that can carry a secret.
-pub(super) fn begins_request_with_secret(catalogue: &Catalogue, bytes: &[u8]) -> bool {
-    let Ok((content, _)) = uint32(bytes) else { return false };
-    Frame { bytes, sized: true }.has_plausible_size()
-        && request_header(content)
-            .is_ok_and(|(_, header)| catalogue.can_carry_secret(Direction::Request, header.api_key, None))
 }
 
 /// The ranges that are secret in any message or body that the bytes are valid as, with or without a size field. Those

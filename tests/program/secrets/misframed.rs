@@ -24,7 +24,7 @@ use super::captured::{Sent, capture};
 use super::messages::{Leaks, Planted, oldest_and_newest, planted};
 use crate::common::program::{Run, kdissect};
 
-const HEARTBEAT: &[u8] = b"\0\0\0\x1d\0\x0c\0\0\0\0\0\x06\0\x02me\0\x06orders\0\0\0\x07\0\x03m-1";
+pub const HEARTBEAT: &[u8] = b"\0\0\0\x1d\0\x0c\0\0\0\0\0\x06\0\x02me\0\x06orders\0\0\0\x07\0\x03m-1";
 const HEARTBEAT_RESPONSE: &[u8] = b"\0\0\0\x06\0\0\0\x06\0\0";
 
 /// The bytes that are not marked as secret, with the diagnostics and notes.
@@ -52,7 +52,7 @@ impl Sink for Visible {
     }
 }
 
-fn visible(decoder: &mut Decoder<'_>, wanted: Wanted, input: &[u8]) -> Vec<u8> {
+pub fn visible(decoder: &mut Decoder<'_>, wanted: Wanted, input: &[u8]) -> Vec<u8> {
     let (mut frames, mut tree, mut out) = (Frames::new(wanted), Tree::new(), Visible::default());
     let mut stream = FrameStream::in_memory(input);
     while let Some((found, _)) = frames.read(&mut stream, decoder, &mut tree).unwrap() {
@@ -61,7 +61,7 @@ fn visible(decoder: &mut Decoder<'_>, wanted: Wanted, input: &[u8]) -> Vec<u8> {
     out.0
 }
 
-fn with_size(frame: &[u8], size: usize) -> Vec<u8> {
+pub fn with_size(frame: &[u8], size: usize) -> Vec<u8> {
     [&(size as u32).to_be_bytes(), &frame[4..]].concat()
 }
 
@@ -290,20 +290,8 @@ fn a_size_that_ends_within_the_next_message_is_not_right(sweep: &Sweep) {
 }
 sweep_tests!(a_size_that_ends_within_the_next_message_is_not_right, one_in = 128);
 
-#[test]
-fn trailing_bytes_are_hidden_only_if_they_begin_a_request_with_secrets() {
-    let shows_text = |api_key: u8| {
-        let next = [&[0, 0, 0, 47, 0, api_key][..], b"\0\x02\0\0\0\x07\0\x02me\0\x0bplain-text"].concat();
-        let bytes = with_size(&[HEARTBEAT, &next].concat(), HEARTBEAT.len() - 4 + next.len());
-        let visible = visible(&mut Decoder::new(catalogue()), Wanted::Any, &bytes);
-        visible.windows(10).any(|text| text == b"plain-text")
-    };
-    // DeleteGroups and ExpireDelegationToken.
-    assert_eq!([42, 40].map(shows_text), [true, false]);
-}
-
 /// The block and the JSON of each flawed frame of an input.
-fn diagnoses(decoder: &mut Decoder<'_>, input: &[u8], show_secrets: bool) -> Vec<u8> {
+pub fn diagnoses(decoder: &mut Decoder<'_>, input: &[u8], show_secrets: bool) -> Vec<u8> {
     let catalogue = decoder.catalogue();
     let mut frames = Frames::new(Wanted::Any);
     let mut tree = Tree::new();

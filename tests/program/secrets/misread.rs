@@ -141,12 +141,13 @@ fn a_value_with_an_int32_length_is_not_shown_as_the_next_name() {
 }
 
 #[test]
-fn a_header_without_a_client_id_shows_no_trailing_text() {
+fn trailing_text_is_hidden_with_or_without_a_client_id() {
     // A response whose correlation id 7 is an int16 begins like ControlledShutdown v0.
     let rest = [&b"\0\x02\x08shown-0\x02"[..], &[0; 35], b"\x11", PASSWORDS[0].as_bytes(), &[0; 3]].concat();
     assert_hidden(PASSWORDS[0].as_bytes(), &sized(&[&b"\0\x07\0\0\0\0\0\0"[..], &rest].concat()));
-    let with_client_id = plain_view(&request(b"\0\x07\0\x01", &rest));
-    assert!(String::from_utf8_lossy(&with_client_id).contains(PASSWORDS[0]));
+    let with_client_id = request(b"\0\x07\0\x01", &rest);
+    assert_hidden(PASSWORDS[0].as_bytes(), &with_client_id);
+    assert!(plain_view(&with_client_id).starts_with(&with_client_id[..with_client_id.len() - rest.len()]));
 }
 
 #[test]

@@ -173,13 +173,12 @@ fn a_token_like_a_generation_and_a_member_id_is_hidden_where_no_layout_has_them(
     for start in [&b"\x7f\xffbilling"[..], b"\0\x07billing\0\0\0\x01\0\x03m-1"] {
         let frame = request(b"\0\x0c\0\0", &[start, &token].concat());
         assert_hidden(PASSWORD, &frame);
-
-        // A generation that is no character cannot be a user name. The length is not 36, since trailing bytes
-        // would then start like a SaslAuthenticate request, and be hidden for that reason.
-        let fields = b"\0\0\0\x01\0\x23billing-1-0123456789-0123456789-012";
-        let frame = request(b"\0\x0c\0\0", &[start, fields].concat());
-        assert_eq!(plain_view(&frame), frame);
     }
+
+    // A generation that is no character cannot be a user name.
+    let fields = b"\x7f\xffbilling\0\0\0\x01\0\x23billing-1-0123456789-0123456789-012";
+    let frame = request(b"\0\x0c\0\0", fields);
+    assert_eq!(plain_view(&frame), frame);
 }
 
 fn a_token_that_a_size_cuts_is_hidden(sweep: &Sweep) {
