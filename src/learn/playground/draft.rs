@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::catalogue;
 use super::secrets::{
-    Byte, Mark, conceal_decompressed, is_valid, mark, mark_typed, mark_valid, ranges_of, show_scram_syntax,
+    Byte, Mark, conceal_decompressed, is_valid, mark, mark_malformed, mark_valid, note_typed_values,
+    ranges_where, show_scram_syntax,
 };
 use crate::inspect::explain::Explainer;
 use crate::inspect::mask::conceal;
@@ -15,7 +16,6 @@ use crate::protocol::decode::{Decoder, Frame, FrameKind, Heading};
 use crate::protocol::layout::Kind;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Data, Limits, Tree};
-use crate::support::ranges::without;
 
 /// The maximum size of a frame in bytes. Each keystroke decodes and draws all of it.
 pub const MAX_FRAME: usize = 256 << 10;
@@ -36,6 +36,9 @@ pub struct Draft {
     /// Those of them that a valid frame can show again.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) provisional: Vec<Range<usize>>,
+    /// What was typed as the value of a config. It is hidden whenever the frame is malformed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    typed_values: Vec<Range<usize>>,
 }
 
 /// What a frame is decoded as.
@@ -105,7 +108,7 @@ impl Draft {
         if tree.is_sound() {
             return Ok(Draft::opened(&bytes, reading, &tree));
         }
-        Ok(Draft { bytes, reading, secrets: Vec::new(), provisional: Vec::new() })
+        Ok(Draft::of_marked(&Byte::all(&bytes, Mark::Shown), reading))
     }
 
     /// A draft that has not been shown yet, with another reading. All that is in doubt stays hidden.
@@ -125,9 +128,13 @@ impl Draft {
     }
 
     fn of_marked(marked: &[Byte], reading: Reading) -> Draft {
-        let secrets = ranges_of(marked, Mark::Provisional);
-        let provisional = without(&secrets, &ranges_of(marked, Mark::Lasting));
-        Draft { bytes: Byte::values(marked), reading, secrets, provisional }
+        Draft {
+            bytes: Byte::values(marked),
+            reading,
+            secrets: ranges_where(marked, Byte::is_secret),
+            provisional: ranges_where(marked, |byte| byte.mark == Mark::Provisional),
+            typed_values: ranges_where(marked, |byte| byte.is_typed_value),
+        }
     }
 
     /// The draft that an edit has made.
@@ -138,7 +145,7 @@ impl Draft {
             let (concealed, _) = decode(&bytes, reading, Doubt::Hides)?;
             mark_valid(&mut marked, &tree, &concealed.secret_ranges(&bytes));
         } else {
-            mark_typed(&mut marked, &tree, &heading);
+            mark_malformed(&mut marked, &tree, &heading);
         }
         show_scram_syntax(&mut marked, &tree);
         Ok(Draft::of_marked(&marked, reading))
@@ -158,6 +165,7 @@ impl Draft {
                 byte.mark = byte.mark.min(Mark::Provisional);
             }
         }
+        note_typed_values(&mut marked, &self.typed_values);
         marked
     }
 

@@ -3,7 +3,7 @@
 //! A byte that is secret when the frame is opened, or that is typed as a secret, stays so, and its mark moves with it.
 //! Besides, each valid frame hides what the program hides in it. Those marks are provisional: the next valid frame decides
 //! anew, and a malformed one keeps them. A reload or a link overwrites what is marked, so a malformed frame marks only what
-//! is typed into it.
+//! was typed: into it, or as the value of a config, whose name it cannot be trusted to tell.
 
 use std::ops::Range;
 
@@ -21,6 +21,8 @@ pub(super) struct Byte {
     pub value: u8,
     pub mark: Mark,
     pub source: Source,
+    /// Whether this edit or an earlier one has typed it where a config's value is or may be.
+    pub is_typed_value: bool,
 }
 
 /// For how long a byte is hidden.
@@ -45,11 +47,12 @@ pub(super) enum Source {
 
 impl Byte {
     pub fn all(values: &[u8], mark: Mark) -> Vec<Byte> {
-        values.iter().map(|value| Byte { value: *value, mark, source: Source::Kept }).collect()
+        let byte = |value: &u8| Byte { value: *value, mark, source: Source::Kept, is_typed_value: false };
+        values.iter().map(byte).collect()
     }
 
     pub fn typed(values: &[u8], mark: Mark) -> Vec<Byte> {
-        values.iter().map(|value| Byte { value: *value, mark, source: Source::Typed }).collect()
+        Byte::all(values, mark).into_iter().map(|byte| Byte { source: Source::Typed, ..byte }).collect()
     }
 
     pub fn values(bytes: &[Byte]) -> Vec<u8> {
@@ -73,9 +76,15 @@ pub(super) fn mark(bytes: &mut [Byte], ranges: &[Range<usize>], mark: Mark) {
     }
 }
 
-/// The ranges of the bytes that have at least a mark.
-pub(super) fn ranges_of(bytes: &[Byte], mark: Mark) -> Vec<Range<usize>> {
-    merged((0..bytes.len()).filter(|at| bytes[*at].mark >= mark).map(|at| at..at + 1))
+/// Notes that ranges were typed as values of configs.
+pub(super) fn note_typed_values(bytes: &mut [Byte], ranges: &[Range<usize>]) {
+    for range in ranges {
+        bytes.iter_mut().take(range.end).skip(range.start).for_each(|byte| byte.is_typed_value = true);
+    }
+}
+
+pub(super) fn ranges_where(bytes: &[Byte], is_wanted: impl Fn(Byte) -> bool) -> Vec<Range<usize>> {
+    merged((0..bytes.len()).filter(|at| is_wanted(bytes[*at])).map(|at| at..at + 1))
 }
 
 /// Whether the fields of a frame are what they seem to be.
@@ -89,9 +98,11 @@ pub(super) fn mark_valid(bytes: &mut [Byte], tree: &Tree, hidden: &[Range<usize>
     let is_config =
         |node: &&Node| matches!(tree.field_of(node).secrecy, Secrecy::IfConfigIs | Secrecy::IfNoConfigName);
     let configs = merged(tree.nodes.iter().filter(is_config).map(range_of));
+    let values = config_values(&Byte::values(bytes), tree);
     for (at, byte) in bytes.iter_mut().enumerate() {
         let is_new = byte.source != Source::Kept;
         let is_in = |ranges: &[Range<usize>]| overlaps(ranges, at..at + 1);
+        byte.is_typed_value = (is_new || byte.is_typed_value) && is_in(&values);
         if is_new && is_in(&lengths) {
             byte.mark = Mark::Shown;
         }
@@ -106,8 +117,32 @@ pub(super) fn mark_valid(bytes: &mut [Byte], tree: &Tree, hidden: &[Range<usize>
     }
 }
 
-/// Decides which of the new bytes of a malformed frame may be secret. `tree` has the marks of the decoder.
-pub(super) fn mark_typed(bytes: &mut [Byte], tree: &Tree, heading: &Heading) {
+/// Decides which bytes of a malformed frame may be secret. `tree` has the marks of the decoder.
+pub(super) fn mark_malformed(bytes: &mut [Byte], tree: &Tree, heading: &Heading) {
+    let frame = Byte::values(bytes);
+    let values = config_values(&frame, tree);
+    for (at, byte) in bytes.iter_mut().enumerate() {
+        byte.is_typed_value |= byte.source != Source::Kept && overlaps(&values, at..at + 1);
+        if byte.is_typed_value {
+            byte.mark = byte.mark.max(Mark::Provisional);
+        }
+    }
+    mark_new_text(bytes, tree, heading);
+
+    // A link does not tell which values were typed, so after a reload only the new name can warn of a secret.
+    let mut is_renamed = false;
+    for node in tree.nodes.iter().filter(|node| node.is_in_frame() && node.kind() == Kind::String) {
+        let content = node.content(&frame[..]);
+        match tree.field_of(node).secrecy {
+            Secrecy::IfNoConfigName => is_renamed = bytes[content].iter().any(|byte| byte.is_typed_value),
+            Secrecy::IfConfigIs if is_renamed => mark(bytes, &[content], Mark::Provisional),
+            _ => {}
+        }
+    }
+}
+
+/// Marks the text that an edit has typed into a malformed frame, from the first place for a secret on.
+fn mark_new_text(bytes: &mut [Byte], tree: &Tree, heading: &Heading) {
     let lengths = lengths(&Byte::values(bytes), tree);
     let Some(first) = first_place_for_secret(bytes, tree, heading) else { return };
     for at in first..bytes.len() {
@@ -117,6 +152,7 @@ pub(super) fn mark_typed(bytes: &mut [Byte], tree: &Tree, heading: &Heading) {
         let is_length = overlaps(&lengths, at..at + 1) && !continues_secret;
         if bytes[at].source == Source::Typed && is_text && !is_length {
             bytes[at].mark = bytes[at].mark.max(Mark::Provisional);
+            bytes[at].is_typed_value = true;
         }
     }
 }
@@ -156,6 +192,21 @@ pub(super) fn conceal_decompressed(tree: &mut Tree, secrets: &[Range<usize>]) {
 
 pub(super) fn range_of(node: &Node) -> Range<usize> {
     node.start() as usize..node.stop() as usize
+}
+
+/// The bytes of the values of configs. Compressed data stands for the values in it.
+fn config_values(frame: &[u8], tree: &Tree) -> Vec<Range<usize>> {
+    let is_value =
+        |node: &Node| node.kind() == Kind::String && tree.field_of(node).secrecy == Secrecy::IfConfigIs;
+    let mut found = Vec::new();
+    for (index, node) in tree.nodes.iter().enumerate().filter(|(_, node)| node.is_in_frame()) {
+        if is_value(node) {
+            found.push(node.content(frame));
+        } else if tree.buffer_of(index).is_some() && tree.nodes[index..tree.end(index)].iter().any(is_value) {
+            found.push(range_of(node));
+        }
+    }
+    merged(found)
 }
 
 /// The bytes of lengths, counts and tags, also of those that do not fit.

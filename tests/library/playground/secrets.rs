@@ -62,6 +62,13 @@ fn length_bytes(draft: &Draft) -> Vec<usize> {
     offsets
 }
 
+/// The number of bytes in the token of a SaslAuthenticate message, without its length field.
+fn token_length(draft: &Draft) -> Option<usize> {
+    let decoded = draft.decode().unwrap();
+    let index = decoded.find("AuthBytes").ok()?;
+    decoded.tree.content(index, decoded.tree.data(&draft.bytes)).map(<[u8]>::len)
+}
+
 /// Breaks each length byte of the samples with or without secrets, reloads or repairs the frame, and corrects the byte.
 fn check_wrong_lengths(sweep: &Sweep, with_secrets: bool) {
     let mut random = sweep.generator();
@@ -89,8 +96,10 @@ fn check_wrong_lengths(sweep: &Sweep, with_secrets: bool) {
                     repairs += 1;
                     ways.push(("repair", repaired));
                 }
-                // Another repair can move bytes into an empty token.
-                Some(_) if name.contains("sasl") => {}
+                // Another repair can move bytes into an empty token, and then only these are hidden.
+                Some(other) if token_length(&start) == Some(0) => {
+                    assert!(link_to(&other).hidden <= token_length(&other).unwrap_or(0), "{name} at {at}");
+                }
                 // Another repair changes the message, so that one byte does not bring it back.
                 Some(other) => assert!(with_secrets || link_to(&other).hidden == 0, "{name} at {at}"),
                 None => {}
@@ -216,6 +225,69 @@ fn in_no_order_of_edits_does_a_link_have_a_byte_that_the_program_hides() {
         }
     }
     assert!(hiding > 5 && showing > 5, "{hiding} {showing}");
+}
+
+#[test]
+fn in_no_order_of_edits_does_the_link_of_a_malformed_frame_have_a_typed_value() {
+    let mut random = fastrand::Rng::with_seed(crate::common::seed());
+    let (start, [name, text]) = config("cleanup.policy", "delete");
+    let names = ["ssl.keystore.password", "cleanup.policy", "cleanup.polcy", "retention.ms"];
+    let typed = ["otter-pond", "compact", "1000"];
+    let pieces =
+        Vec::from_iter(typed.iter().flat_map(|text| (4..=text.len()).map(|end| &text[end - 4..end])));
+    let mut hiding = 0;
+    for _ in 0..16 {
+        let mut draft = start.clone();
+        for _ in 0..8 {
+            let end = draft.bytes.len();
+            let edit = match random.u8(..12) {
+                0..2 => value(&name, random.choice(names).unwrap()),
+                2..6 => value(&text, random.choice(typed).unwrap()),
+                6 => Edit::Version { version: random.i16(0..2) },
+                7 => bytes(random.usize(end - 20..end), 1, "78"),
+                8 => bytes(end, 0, "00"),
+                9 => bytes(end - 1, 1, ""),
+                // The size becomes wrong, and right.
+                10 => bytes(3, 1, "7f"),
+                _ => bytes(3, 1, &format!("{:02x}", end - 4)),
+            };
+            draft = edit.apply(&draft).map_or(draft, |edited| edited.draft);
+            let has_piece = |draft: &Draft| pieces.iter().any(|piece| find(draft, piece).is_some());
+            if has_piece(&draft) && !is_sound(&draft) {
+                assert!(!has_piece(&reloaded(&draft)), "{draft:?}");
+                hiding += 1;
+            }
+        }
+    }
+    assert!(hiding > 10, "{hiding}");
+}
+
+#[test]
+fn a_malformed_frame_hides_a_typed_config_value_whatever_its_name() {
+    let (start, [name, text]) = config("cleanup.policy", "compact");
+    let broken = |draft: &Draft| after(draft, bytes(draft.bytes.len(), 0, "00"));
+    let mended = |draft: &Draft| after(draft, bytes(draft.bytes.len() - 1, 1, ""));
+    let is_in_link = |draft: &Draft| find(&reloaded(draft), "tiger").is_some();
+    assert!(!hides_anything(&broken(&start)));
+
+    let at = find(&start, "compact").unwrap();
+    let typed = after(&start, value(&text, "tiger"));
+    for (way, draft) in [
+        ("converted", after(&typed, Edit::Version { version: 0 })),
+        (
+            "in bytes",
+            (at..).zip(*b"tiger").fold(start.clone(), |draft, (at, byte)| overwritten(&draft, at, byte)),
+        ),
+        ("while malformed", mended(&after(&broken(&start), value(&text, "tiger")))),
+        ("as a value", typed),
+    ] {
+        assert!(is_in_link(&draft) && is_in_link(&mended(&broken(&draft))), "{way}");
+        assert_eq!(link_to(&broken(&draft)).hidden, "tiger".len(), "{way}");
+        for draft in [reloaded(&draft), draft] {
+            let named = after(&broken(&draft), value(&name, "ssl.keystore.password"));
+            assert!(!is_in_link(&named) && !is_in_link(&mended(&named)), "{way}");
+        }
+    }
 }
 
 #[test]

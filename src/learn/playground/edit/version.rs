@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use super::Edited;
-use crate::learn::playground::secrets::{Byte, Mark, mark};
+use crate::learn::playground::secrets::{Byte, Mark, mark, note_typed_values};
 use crate::learn::playground::{Decoded, Draft, Reading, catalogue};
 use crate::protocol::encode::convert::{Converted, Losses, convert_message};
 use crate::protocol::layout::Kind;
@@ -46,12 +46,18 @@ fn with_secrets_of(old: &Decoded<'_>, bytes: &[u8], reading: Reading) -> Result<
     let lasting = paths_where(&|index| {
         old_bytes.get(old.range(index)).is_some_and(|bytes| Byte::mark_of(bytes) == Mark::Lasting)
     });
+    let typed = paths_where(&|index| {
+        old_bytes.get(old.range(index)).is_some_and(|bytes| bytes.iter().any(|byte| byte.is_typed_value))
+    });
     for (node, path) in new.tree.nodes.iter().zip(&new.paths) {
         // Compressed or undecoded data stands for the secrets in it.
         let hidden = if node.kind().is_container() { &secret } else { &with_secret };
         if node.kind() != Kind::Diagnostic && hidden.contains(path) {
             let kept = if lasting.contains(path) { Mark::Lasting } else { Mark::Provisional };
             mark(&mut marked, &[node.secret_content(new.data())], kept);
+        }
+        if node.kind() == Kind::String && typed.contains(path) {
+            note_typed_values(&mut marked, &[node.content(new.data())]);
         }
     }
     Draft::edited(marked, reading)
