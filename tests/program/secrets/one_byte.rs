@@ -250,7 +250,11 @@ fn a_flag_that_is_pushed_out_of_its_frame_still_hides_the_value() {
 fn a_token_after_a_stray_byte_is_no_batch() {
     let request =
         b"\0\0\0\x35\0\x24\0\0\x02\0\0\0\x05\0\x03app\0\x25n,,\x01auth=Bearer Hn4tRw8ZpcKd2Vx6Qs\x01\x01\0";
-    assert_eq!(Needles::new([&b"Hn4tRw8ZpcKd2Vx6Qs"[..]]).find(&visible(request)), None);
+    let shown = visible(request);
+    assert_eq!(Needles::new([&b"Hn4tRw8ZpcKd2Vx6Qs"[..]]).find(&shown), None);
+    // The frame was read, and the token was overwritten in it.
+    assert!(shown.starts_with(&request[..8]), "{shown:?}");
+    assert!(shown[..request.len()].windows(18).any(|window| window == [b'*'; 18]), "{shown:?}");
 }
 
 #[test]
