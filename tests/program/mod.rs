@@ -11,6 +11,7 @@ mod headlines;
 mod kinds_of_input;
 mod live_captures;
 mod named_inputs;
+mod nested_json;
 mod no_secrets;
 mod obvious_guesses;
 mod quiet;
