@@ -145,19 +145,27 @@ fn in_a_config_value() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn in_pasted_text_and_exported_logs() {
-    const NO_BYTES: &str = "no bytes found";
+#[ignore = "takes seconds"]
+fn in_exported_logs() {
     let bytes = "00 00 00 0a 00 12 00 00 00 00 00 07 ff ff";
     for deep in nested() {
         let run = |text: &str| kdissect(["--view", "tree", "-"]).run_with(text.as_bytes());
-        expect(&run(&deep), 2, NO_BYTES);
-        expect(&run(&deep[..deep.len() / 2]), 2, NO_BYTES);
         expect(&run(&format!(r#"{{"message":"sent {bytes}","context":{deep}}}"#)), 0, "ApiVersionsRequest");
         expect(&run(&format!(r#"{{"context":{deep},"message":"sent {bytes}"}}"#)), 0, "ApiVersionsRequest");
-        let kafkajs = r#""message":"Response Heartbeat(key: 12, version: 3)","correlationId":1,"size":10"#;
-        expect(&run(&format!(r#"{{{kafkajs},"payload":{{"type":"Buffer","data":{deep}}}}}"#)), 2, NO_BYTES);
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn in_pasted_text() {
+    const NO_BYTES: &str = "no bytes found";
+    // The others have strings with escapes, which count as bytes, so most of the time would go into guessing a message.
+    let [deep, ..] = nested();
+    let run = |text: &str| kdissect(["--view", "tree", "-"]).run_with(text.as_bytes());
+    expect(&run(&deep), 2, NO_BYTES);
+    expect(&run(&deep[..deep.len() / 2]), 2, NO_BYTES);
+    let kafkajs = r#""message":"Response Heartbeat(key: 12, version: 3)","correlationId":1,"size":10"#;
+    expect(&run(&format!(r#"{{{kafkajs},"payload":{{"type":"Buffer","data":{deep}}}}}"#)), 2, NO_BYTES);
 }
 
 #[test]
