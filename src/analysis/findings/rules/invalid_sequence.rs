@@ -1,11 +1,16 @@
 //! Batches out of order, duplicated, or taken for duplicates.
 
 mod acknowledged;
+mod contents;
+
+use std::collections::VecDeque;
 
 use super::prelude::*;
+use super::retry_duplicates::hash;
 use crate::analysis::findings::views::failures::{Ending, Failure};
 use crate::protocol::batches::Batch;
 use acknowledged::{Acknowledged, Stored};
+use contents::Contents;
 
 pub(super) static KIND: Kind = Kind {
     id: "invalid-sequence",
@@ -16,7 +21,8 @@ pub(super) static KIND: Kind = Kind {
             "A batch is rejected with OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER or \
              UNKNOWN_PRODUCER_ID.",
             "A batch is acknowledged with the producer, sequence number and offset of an earlier one, but has \
-             another checksum and other timestamps. The broker took it for a retry, and its records are lost.",
+             another record count, or other keys, values or headers. The broker took it for a retry, and its \
+             records are lost.",
         ],
         severity: "Error. Warning if the producer recovers from a rejection. Info for brief, harmless \
                    rejections, such as those of duplicate batches.",
@@ -41,7 +47,7 @@ static REUSED: Kind = Kind {
              at 0 only with a new producer id or epoch.",
     harm: Harm::Records,
     role: Role::Independent,
-    proof: Proof::fields("baseSequence,producerId,producerEpoch,crc,baseTimestamp,BaseOffset")
+    proof: Proof::fields("baseSequence,producerId,producerEpoch,crc,recordCount,BaseOffset")
         .with(&[Pair])
         .examples(2),
     ..KIND
@@ -50,17 +56,21 @@ static REUSED: Kind = Kind {
 /// A broker remembers this many batches of a producer in each partition.
 const REMEMBERED: usize = 5;
 
+/// The number of lost batches of a client and topic whose retries are recognized.
+const RECENT_LOSSES: usize = 32;
+
 const AFTER_LOSS: &str = "Check for an unclean leader election, which loses acknowledged records.";
 
 pub(super) struct State {
     /// The last rejection of each producer and partition for a gap in the sequence numbers.
     rejections: Rows<(ClientKey, PartitionKey), Rejection, 0>,
     acknowledged: Acknowledged,
+    contents: Contents,
     /// Where a broker has rejected the number that follows an acknowledged batch, and so lacks that batch.
     losses: Rows<(ClientKey, PartitionKey), (), 0>,
     /// The first batch after which a rejected sequence number went up by one, although the batch had more records.
     miscounts: Rows<(ClientKey, PartitionKey), Miscount, 0>,
-    reuses: Rows<(ClientKey, TopicKey), Reuse, 256>,
+    reuses: Rows<(ClientKey, TopicKey), Reuse, 512>,
 }
 
 #[derive(Clone, Copy)]
@@ -76,8 +86,8 @@ struct Reuse {
     /// The first batch that was taken for the original, and its partition.
     original: Stored,
     partition: PartitionKey,
-    /// The checksum of the last lost batch, so that a retry of it does not count again.
-    last_crc: Option<u32>,
+    /// Hashes of the last lost batches, so that their retries do not count again.
+    recent: VecDeque<u64>,
 }
 
 struct Rejection {
@@ -111,9 +121,21 @@ impl Observer for State {
         State {
             rejections: Rows::new(budget),
             acknowledged: Acknowledged::new(budget),
+            contents: Contents::new(budget),
             losses: Rows::new(budget),
             miscounts: Rows::new(budget),
             reuses: Rows::new(budget),
+        }
+    }
+
+    fn requested(&mut self, exchange: &Exchange, frame: &[u8], _: &Cluster) {
+        let Details::Produce(produce) = &exchange.details else { return };
+        for row in &produce.partitions {
+            if let Some(batch) = row.batch.filter(|batch| batch.producer.is_some())
+                && let Some(bytes) = frame.get(row.place.clone())
+            {
+                self.contents.add(exchange.request, &batch, bytes);
+            }
         }
     }
 
@@ -123,14 +145,14 @@ impl Observer for State {
         for row in &produce.partitions {
             let Some(batch) = row.batch else { continue };
             let key = (client, row.partition);
+            let digest = self.contents.take(request, &batch);
             if row.status == Status::Succeeded {
-                if let Some(new) = Stored::of(exchange, &batch, row.base_offset)
-                    && let Some(original) = self.acknowledged.add(key, new)
-                    && !new.may_repeat(&original, batch.size)
+                if let Some(mut new) = Stored::of(exchange, &batch, row.base_offset, digest)
+                    && let Some(original) = self.acknowledged.add(key, &mut new, &self.contents)
                     // The topics that the budget has no room for look like one.
                     && row.partition.topic != TopicKey::OTHERS
                 {
-                    self.add_reuse(exchange, row.partition, original, &batch);
+                    self.add_reuse(exchange, row.partition, original, &new);
                 }
             } else if row.status == Status::Refused(UNKNOWN_PRODUCER_ID) {
                 // Before KIP-360, a producer starts again at 0 in the same epoch, and so do the offsets of a new topic.
@@ -154,14 +176,25 @@ impl Observer for State {
 
 impl State {
     #[cold]
-    fn add_reuse(&mut self, exchange: &Exchange, partition: PartitionKey, original: Stored, lost: &Batch) {
-        let new = || Reuse { evidence: Evidence::default(), records: 0, original, partition, last_crc: None };
+    fn add_reuse(&mut self, exchange: &Exchange, partition: PartitionKey, original: Stored, lost: &Stored) {
+        let new = || Reuse {
+            evidence: Evidence::default(),
+            records: 0,
+            original,
+            partition,
+            recent: VecDeque::new(),
+        };
         let Some(reuse) = self.reuses.at_or((exchange.client, partition.topic), new) else { return };
-        if reuse.last_crc.replace(lost.crc) != Some(lost.crc) {
-            reuse.evidence.cite(reuse.original.message);
-            reuse.evidence.add_occurrence(exchange.last());
-            reuse.records += u64::from(lost.records);
+        let content = lost.digest.ok_or(lost.crc);
+        let identity = hash((original.message, partition, content));
+        if reuse.recent.contains(&identity) {
+            return;
         }
+        reuse.recent.truncate(RECENT_LOSSES - 1);
+        reuse.recent.push_front(identity);
+        reuse.evidence.cite(reuse.original.message);
+        reuse.evidence.add_occurrence(exchange.last());
+        reuse.records += u64::from(lost.records);
     }
 
     /// Compares a batch that was out of order with the batch before it.
@@ -230,7 +263,7 @@ fn report_reuses(state: &State, report: &mut Report<'_>) {
                 producer.epoch,
                 short(&cluster.partition_name(*partition))
             ))
-            .and("The batches differ in their checksums and their timestamps.")
+            .and("The batches have different records.")
             .infer("The producer reuses sequence numbers, so the broker took new batches for retries and did not store them.")
             .involves([Key::Topic(topic)])
             .in_brief(format!("{} lost", counted(*records, "record")))
@@ -344,6 +377,8 @@ fn precedes(other: &Failure, failure: &Failure) -> bool {
 #[cfg(test)]
 mod tests {
     use crate::analysis::findings::testing::*;
+    use crate::protocol::encode::record_values::{Header, Record, Records};
+    use crate::support::budget::Budget;
 
     #[test]
     fn batches_in_flight_follow_a_refused_one() {
@@ -412,6 +447,8 @@ mod tests {
         assert_eq!([5, 6].map(blames_election), [true, false]);
     }
 
+    type Change = fn(&mut Record);
+
     /// A batch of an idempotent producer.
     #[derive(Clone, Copy)]
     struct Sent {
@@ -423,9 +460,13 @@ mod tests {
         size: usize,
         /// The age of its timestamps, in milliseconds.
         age: i64,
+        codec: i16,
+        /// Changes its last record.
+        change: Change,
     }
 
-    const FIRST: Sent = Sent { producer: 7, epoch: 0, sequence: 0, count: 3, size: 1, age: 0 };
+    const FIRST: Sent =
+        Sent { producer: 7, epoch: 0, sequence: 0, count: 3, size: 1, age: 0, codec: 0, change: |_| {} };
 
     impl Sent {
         /// Sends it, and answers with an offset or an error code.
@@ -436,6 +477,10 @@ mod tests {
                 batch.base_sequence = self.sequence;
                 batch.base_timestamp -= self.age;
                 batch.max_timestamp -= self.age;
+                batch.attributes = self.codec;
+                if let Records::Values(all) = &mut batch.records {
+                    (self.change)(all.last_mut().unwrap());
+                }
             });
             let id = talk.send_records(port, &[(RECORDS, batch)]);
             let offset = int("Responses.PartitionResponses.BaseOffset", answer.unwrap_or(-1));
@@ -458,13 +503,87 @@ mod tests {
         };
         let other = Sent { size: 2, age: 5, ..FIRST };
         assert_eq!([lost(other, 50000, 40), lost(other, 50001, 40), lost(other, 50000, 43)], [3, 3, 0]);
-        for harmless in
-            [FIRST, Sent { age: 0, ..other }, Sent { epoch: 1, ..other }, Sent { producer: 8, ..other }]
-        {
+        for harmless in [FIRST, Sent { epoch: 1, ..other }, Sent { producer: 8, ..other }] {
             assert_eq!(lost(harmless, 50000, 40), 0);
         }
-        let restamped = Sent { age: 5, ..FIRST };
-        assert_eq!([lost(restamped, 50000, 40), lost(restamped, 50001, 40)], [3, 0]);
+    }
+
+    /// The records that are lost if all batches get the same offset.
+    fn lost_of(batches: &[Sent], mut talk: Talk) -> u64 {
+        batches.iter().for_each(|batch| batch.send(&mut talk, 50000, Ok(40)));
+        lost_records(talk)
+    }
+
+    #[test]
+    fn a_retry_has_the_same_records_whatever_its_timestamps_and_codec() {
+        let changes: [(Change, u64); 6] = [
+            (|_| {}, 0),
+            (|record| record.timestamp_delta = -70_000, 0),
+            (|record| record.value = Some(b"w".to_vec()), 3),
+            (|record| record.value = None, 3),
+            (|record| record.key = Some(Vec::new()), 3),
+            (|record| record.headers.push(Header::default()), 3),
+        ];
+        for (index, (change, lost)) in changes.into_iter().enumerate() {
+            for (first, second, age) in [(0, 0, 0), (0, 0, 5), (1, 1, 0), (1, 1, 5), (0, 3, 5), (3, 0, 0)] {
+                let batches = [Sent { codec: first, ..FIRST }, Sent { codec: second, age, change, ..FIRST }];
+                assert_eq!(lost_of(&batches, checked()), lost, "change {index}, {first} {second} {age}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_retry_of_a_lost_batch_does_not_count_again() {
+        let [second, third] = [2, 3].map(|size| Sent { size, ..FIRST });
+        let batches = [FIRST, second, third, Sent { age: 5, ..second }, Sent { age: 5, ..third }];
+        assert_eq!(lost_of(&batches, checked()), 6);
+    }
+
+    #[test]
+    fn a_truncated_batch_is_lost_only_by_its_count() {
+        let lost = |second: Sent| {
+            let mut talk = checked();
+            talk.snap_length = 400;
+            lost_of(&[Sent { size: 200, ..FIRST }, Sent { size: 200, age: 5, ..second }], talk)
+        };
+        assert_eq!([lost(FIRST), lost(Sent { count: 4, ..FIRST })], [0, 4]);
+    }
+
+    #[test]
+    fn without_the_first_batch_only_a_difference_between_later_ones_is_a_loss() {
+        let lost = |sizes: [usize; 2]| {
+            let mut talk = checked();
+            let first = Sent { codec: 1, ..FIRST };
+            first.send(&mut talk, 50000, Ok(40));
+            for sequence in 0..70 {
+                Sent { producer: 8, sequence, count: 1, ..first }.send(
+                    &mut talk,
+                    50000,
+                    Ok(43 + i64::from(sequence)),
+                );
+            }
+            lost_of(
+                &[Sent { size: sizes[0], age: 5, ..first }, Sent { size: sizes[1], age: 9, ..first }],
+                talk,
+            )
+        };
+        assert_eq!([[1, 1], [2, 2], [2, 3]].map(lost), [0, 0, 3]);
+    }
+
+    #[test]
+    fn the_limit_of_producers_is_reported() {
+        let limits = |producers: i64| {
+            let budget = Budget::default();
+            let mut talk = checked_within(&budget);
+            for index in 0..6 * producers {
+                let sent =
+                    Sent { producer: index % producers, sequence: 3 * (index / producers) as i32, ..FIRST };
+                sent.send(&mut talk, 50000, Ok(3 * index));
+            }
+            assert_eq!(lost_records(talk), 0);
+            Vec::from_iter(budget.incomplete().iter().map(|limit| limit.what.contains("16 producers")))
+        };
+        assert_eq!([16, 17].map(limits), [vec![], vec![true]]);
     }
 
     #[test]

@@ -5,16 +5,20 @@
 
 use super::super::prelude::*;
 use super::REMEMBERED;
+use super::contents::{Contents, Digest};
 use crate::protocol::batches::{Batch, Producer};
 
 /// The number of batches that are kept of all producers that share a client and a partition. Producer ids come and
 /// go, so they get no rows of their own.
 const MAX_BATCHES: usize = 16 * REMEMBERED;
-/// The end of `maxTimestamp` in a batch, in bytes.
-const TIMESTAMPS_END: usize = 43;
+const TOO_MANY: &str =
+    "reused sequence numbers may be missed where more than 16 producers of one client write to a partition";
 
-/// The last acknowledged batches of each client and partition, the oldest first.
-pub struct Acknowledged(Rows<(ClientKey, PartitionKey), Vec<Stored>, { REMEMBERED * size_of::<Stored>() }>);
+pub struct Acknowledged {
+    /// The last acknowledged batches of each client and partition, the oldest first.
+    batches: Rows<(ClientKey, PartitionKey), Vec<Stored>, { REMEMBERED * size_of::<Stored>() }>,
+    budget: Budget,
+}
 
 /// An acknowledged batch.
 #[derive(Clone, Copy)]
@@ -26,12 +30,17 @@ pub struct Stored {
     /// The number of its response.
     pub message: u64,
     pub crc: u32,
-    timestamps: [i64; 2],
-    connection: u64,
+    /// `None` if it is truncated, or has not been decompressed.
+    pub digest: Option<Digest>,
 }
 
 impl Stored {
-    pub fn of(exchange: &Exchange, batch: &Batch, offset: Option<i64>) -> Option<Stored> {
+    pub fn of(
+        exchange: &Exchange,
+        batch: &Batch,
+        offset: Option<i64>,
+        digest: Option<Digest>,
+    ) -> Option<Stored> {
         Some(Stored {
             producer: batch.producer?,
             sequence: batch.base_sequence,
@@ -39,39 +48,42 @@ impl Stored {
             offset,
             message: exchange.last().number,
             crc: batch.crc,
-            timestamps: [batch.base_timestamp, batch.max_timestamp],
-            connection: exchange.connection,
+            digest,
         })
     }
 
-    /// Whether this batch of `size` bytes can be a retry of an earlier one. A retry that is compressed anew has another
-    /// checksum, but the same timestamps.
-    pub fn may_repeat(&self, earlier: &Stored, size: u32) -> bool {
-        // A client that reconnects can have missed the response, and some set the timestamps for each attempt.
-        self.crc == earlier.crc
-            || self.timestamps == earlier.timestamps
-            || self.connection != earlier.connection && self.differs_only_in_timestamps(earlier, size)
-    }
-
-    /// A CRC is linear, so the difference between two checksums follows from the bytes that differ and their place.
-    fn differs_only_in_timestamps(&self, other: &Stored, size: u32) -> bool {
-        let crc = |batch: &Stored| crc32c::crc32c(batch.timestamps.map(i64::to_be_bytes).as_flattened());
-        let rest = (size as usize).saturating_sub(TIMESTAMPS_END);
-        crc32c::crc32c_combine(crc(self) ^ crc(other), 0, rest) == self.crc ^ other.crc
+    /// Whether a later batch is proven to have other records than this one. Fills in the digests that this takes.
+    #[cold]
+    fn differs_from(&mut self, later: &mut Stored, contents: &Contents) -> bool {
+        if self.crc == later.crc {
+            return false;
+        }
+        later.digest = later.digest.or_else(|| contents.decompress(later.crc));
+        if self.records != later.records {
+            return true;
+        }
+        // If these records are unknown, the later ones stand in for them: the broker has not stored two different sets.
+        self.digest = self.digest.or_else(|| contents.decompress(self.crc)).or(later.digest);
+        later.digest.is_some() && later.digest != self.digest
     }
 }
 
 impl Acknowledged {
     pub fn new(budget: &Budget) -> Acknowledged {
-        Acknowledged(Rows::new(budget))
+        Acknowledged { batches: Rows::new(budget), budget: budget.clone() }
     }
 
-    /// Adds a batch, or returns the earlier one that the broker took it for.
-    pub fn add(&mut self, key: (ClientKey, PartitionKey), new: Stored) -> Option<Stored> {
-        let batches = self.0.at_or(key, || Vec::with_capacity(REMEMBERED))?;
+    /// Adds a batch. If the broker took it for an earlier one that has other records, returns that one instead.
+    pub fn add(
+        &mut self,
+        key: (ClientKey, PartitionKey),
+        new: &mut Stored,
+        contents: &Contents,
+    ) -> Option<Stored> {
+        let batches = self.batches.at_or(key, || Vec::with_capacity(REMEMBERED))?;
         let mut own = 0;
         let mut oldest = 0;
-        for (index, known) in batches.iter().enumerate().rev() {
+        for (index, known) in batches.iter_mut().enumerate().rev() {
             if known.producer.id != new.producer.id {
                 continue;
             }
@@ -80,7 +92,7 @@ impl Acknowledged {
                 && known.offset == new.offset
                 && new.offset.is_some()
             {
-                return Some(*known);
+                return known.differs_from(new, contents).then_some(*known);
             }
             own += 1;
             oldest = index;
@@ -89,18 +101,19 @@ impl Acknowledged {
             batches.remove(oldest);
         } else if batches.len() == MAX_BATCHES {
             batches.remove(0);
+            self.budget.report_fixed_limit(TOO_MANY);
         } else if batches.len() == batches.capacity() {
-            self.grow(key, new);
+            self.grow(key, *new);
             return None;
         }
-        batches.push(new);
+        batches.push(*new);
         None
     }
 
     #[cold]
     fn grow(&mut self, key: (ClientKey, PartitionKey), new: Stored) {
-        if self.0.charge(REMEMBERED * size_of::<Stored>())
-            && let Some(batches) = self.0.get_mut(key)
+        if self.batches.charge(REMEMBERED * size_of::<Stored>())
+            && let Some(batches) = self.batches.get_mut(key)
         {
             batches.reserve_exact(REMEMBERED);
             batches.push(new);
@@ -109,11 +122,11 @@ impl Acknowledged {
 
     /// The last batch of a producer id in one epoch.
     pub fn last(&self, key: (ClientKey, PartitionKey), producer: Producer) -> Option<&Stored> {
-        self.0.get(key)?.iter().rfind(|known| known.producer == producer)
+        self.batches.get(key)?.iter().rfind(|known| known.producer == producer)
     }
 
     pub fn forget(&mut self, key: (ClientKey, PartitionKey), producer: Producer) {
-        if let Some(batches) = self.0.get_mut(key) {
+        if let Some(batches) = self.batches.get_mut(key) {
             batches.retain(|known| known.producer != producer);
         }
     }
