@@ -143,10 +143,11 @@ impl Offsets {
             let name = cluster
                 .qualified(&cluster.partition_name(partition), cluster.cluster_of_topic(partition.topic));
             let end: Arc<[Level]> = levels(Curve::End(partition), None).into();
+            let may_be_read = ledger.may_be_read_elsewhere(partition, cluster);
             let unread = || Progress {
                 topic: cluster.topic_name(partition.topic).to_owned(),
                 partition: partition.index,
-                name: format!("{name}, no consumer {seen}"),
+                name: if may_be_read { name.clone() } else { format!("{name}, no consumer {seen}") },
                 group: None,
                 client_id: None,
                 end: Arc::clone(&end),

@@ -1,13 +1,15 @@
 //! Which cluster each broker belongs to.
 //!
 //! A cluster is known by its id (KIP-78), or else by the brokers that advertise each other. An endpoint that neither
-//! sends Metadata nor is advertised by its address belongs to the cluster that its clients use.
+//! sends Metadata nor is advertised by its address belongs to the cluster that its clients use. Two
+//! [`Listeners`] can turn out to be one cluster.
 
 use std::hash::Hash;
 use std::net::IpAddr;
 
 use foldhash::{HashMap, HashSet};
 
+use super::listeners::Listeners;
 use super::{ClientKey, Cluster, ClusterKey, Placement, table};
 use crate::analysis::events::{Exchange, Metadata, Node};
 use crate::analysis::names::short;
@@ -30,6 +32,7 @@ pub(in crate::analysis) struct Clusters {
     has_strangers: bool,
     /// The clusters that have got messages of another one, or lost some to it.
     mixed: Table<ClusterKey, ()>,
+    listeners: Listeners,
 }
 
 /// What is known about the cluster at an endpoint.
@@ -69,6 +72,7 @@ impl Clusters {
             told: table(budget),
             has_strangers: false,
             mixed: table(budget),
+            listeners: Listeners::new(budget),
         }
     }
 
@@ -93,22 +97,36 @@ impl Clusters {
 
     /// Whether the cluster of a message is worth waiting for. Even an advertised address can lead to another one.
     pub fn is_in_doubt(&self, placement: Placement) -> bool {
+        if self.has_undecided_listeners() && self.listeners.is_undecided(self.presumed(placement)) {
+            return true;
+        }
         let Placement::Endpoint(index) = placement else { return false };
         let (_, place) = self.places.at(index as usize);
         place.first_stated.is_none() && !place.is_decided
+    }
+
+    /// Whether Metadata has described more than one cluster.
+    pub fn are_several(&self) -> bool {
+        self.described.len() - self.listeners.joined() > 1
+    }
+
+    /// Whether messages wait for a batch that shows their cluster to be an earlier one.
+    pub fn has_undecided_listeners(&self) -> bool {
+        self.listeners.has_doubts()
     }
 
     /// The cluster of a message by what is known so far.
     pub fn presumed(&self, placement: Placement) -> ClusterKey {
         match placement {
             Placement::Endpoint(index) => self.places.at(index as usize).1.first_cluster(),
-            Placement::Cluster(key) => key,
+            Placement::Cluster(key) => self.listeners.current(key),
         }
     }
 
     /// Decides the cluster of a message. Those of the bootstrap name nothing that belongs to one.
     pub fn serve(&mut self, placement: Placement, is_bootstrap: bool) -> ClusterKey {
         let key = self.presumed(placement);
+        self.listeners.decide(key);
         if let Placement::Endpoint(index) = placement {
             let place = self.places.at_mut(index as usize);
             place.is_decided = true;
@@ -139,31 +157,76 @@ impl Clusters {
 
     /// Adds a Metadata response. Returns its cluster, unless it has nothing to tell that by.
     pub fn describe(&mut self, exchange: &Exchange, metadata: &Metadata) -> Option<ClusterKey> {
+        let new_key = ClusterKey(self.described.len() as u32);
         let key = self.identify(exchange.broker, metadata)?;
+        let mut is_new_sender = false;
         if let Some(place) = self.places.get_mut(&exchange.broker) {
             place.first_stated.get_or_insert(key);
-            place.stated = Some(key);
+            is_new_sender = place.stated.replace(key) != Some(key);
         }
         if self.described.len() > 1 {
             self.told.insert(exchange.client, key);
         }
         for node in &metadata.brokers {
-            if self.nodes.get(node).is_none()
-                && self.nodes.insert(node.clone(), key)
-                && let Some(place) = node.endpoint().and_then(|at| self.places.get_or_default(&at))
-            {
+            let is_new = self.nodes.get(node).is_none() && self.nodes.insert(node.clone(), key);
+            if is_new && let Some(place) = node.endpoint().and_then(|at| self.places.get_or_default(&at)) {
                 place.advertised.get_or_insert(key);
             }
+            if is_new || is_new_sender {
+                let is_possible = |other| may_be_same(&self.described, key, other);
+                self.listeners.add_node(key, node, exchange.broker, is_possible);
+            }
+        }
+        if key == new_key {
+            self.listeners.doubt(key);
         }
         Some(key)
     }
 
+    /// Notes that two clusters show the same batch at the same offset, and joins them if they also share a broker.
+    pub fn add_common_batch(&mut self, a: ClusterKey, b: ClusterKey) {
+        let [a, b] = [a, b].map(|key| self.listeners.current(key));
+        if may_be_same(&self.described, a, b) && self.listeners.add_batch(a, b) {
+            self.join(a.min(b), a.max(b));
+        }
+    }
+
+    /// Gives everything of one cluster to an earlier one, unless a message has got the later key.
+    #[cold]
+    fn join(&mut self, earlier: ClusterKey, later: ClusterKey) {
+        if !self.listeners.join(earlier, later) {
+            return;
+        }
+        if let Some(id) = self.described.get(&later).copied().flatten() {
+            self.described.insert(earlier, Some(id));
+        }
+        let of_places = self.places.iter_mut().flat_map(|(_, place)| {
+            [&mut place.first_stated, &mut place.stated, &mut place.advertised, &mut place.assumed]
+        });
+        let keys = of_places
+            .flatten()
+            .chain(self.ids.iter_mut().map(|(_, key)| key))
+            .chain(self.nodes.iter_mut().map(|(_, key)| key))
+            .chain(self.told.iter_mut().map(|(_, key)| key));
+        keys.filter(|key| **key == later).for_each(|key| *key = earlier);
+        self.listeners.retain(|a, b| may_be_same(&self.described, a, b));
+    }
+
+    /// The other clusters that may be listeners of this one, although nothing has proved it in time.
+    pub(super) fn alike(&self, key: ClusterKey) -> impl Iterator<Item = ClusterKey> {
+        self.listeners.alike(key)
+    }
+
     fn identify(&mut self, sender: Endpoint, metadata: &Metadata) -> Option<ClusterKey> {
         let id = metadata.cluster_id.as_ref().filter(|id| !id.is_empty());
-        if let Some(key) = id.and_then(|id| self.ids.get(id)) {
-            return Some(*key);
-        }
         let by_sender = self.places.get(&sender).and_then(|place| place.stated.or(place.advertised));
+        if let Some(key) = id.and_then(|id| self.ids.get(id)).copied() {
+            // Some clients begin with an old version, and get the id only later.
+            if let Some(own) = by_sender.filter(|own| may_be_same(&self.described, *own, key)) {
+                self.join(own.min(key), own.max(key));
+            }
+            return Some(self.listeners.current(key));
+        }
         let by_brokers = metadata.brokers.iter().filter_map(|node| self.nodes.get(node).copied());
         let mut related = by_sender.into_iter().chain(by_brokers);
         let known = related.find(|key| id.is_none() || self.described.get(key) == Some(&None));
@@ -173,6 +236,9 @@ impl Clusters {
         let key = known.unwrap_or(ClusterKey(self.described.len() as u32));
         let index = self.described.get_or_default(&key)?;
         *index = id.and_then(|id| self.ids.index_or_insert_with(id, || (id.clone(), key)));
+        if known.is_some() {
+            self.listeners.retain(|a, b| may_be_same(&self.described, a, b));
+        }
         Some(key)
     }
 
@@ -206,10 +272,16 @@ impl Clusters {
     fn cluster_of_strangers(&self) -> ClusterKey {
         let addressed: HashSet<_> =
             self.places.iter().filter_map(|(_, place)| place.assumed.and(place.advertised)).collect();
-        let others =
-            Vec::from_iter(self.described.iter().map(|(key, _)| *key).filter(|key| !addressed.contains(key)));
+        let keys =
+            self.described.iter().map(|(key, _)| *key).filter(|key| self.listeners.current(*key) == *key);
+        let others = Vec::from_iter(keys.filter(|key| !addressed.contains(key)));
         if let [only] = others[..] { only } else { STRANGERS }
     }
+}
+
+/// Whether two keys can stand for one cluster, since at least one of them has no cluster id.
+fn may_be_same(described: &Table<ClusterKey, Option<usize>>, a: ClusterKey, b: ClusterKey) -> bool {
+    a != b && [a, b].iter().any(|key| described.get(key) == Some(&None))
 }
 
 /// Gives endpoints the cluster of those with which they have something in common, unless these differ.
@@ -248,7 +320,7 @@ impl Cluster {
     }
 
     pub fn has_several_clusters(&self) -> bool {
-        self.clusters.described.len() > 1 || self.clusters.has_strangers
+        self.clusters.are_several() || self.clusters.has_strangers
     }
 
     /// A name to show, with its cluster if there are several.

@@ -9,6 +9,7 @@ mod deletions;
 mod groups;
 mod history;
 mod identities;
+mod listeners;
 mod members;
 mod naming;
 mod replacements;

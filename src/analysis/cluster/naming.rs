@@ -49,6 +49,14 @@ impl Cluster {
         self.topics.named.cluster(key.0)
     }
 
+    /// The topics of the same name in the clusters that may be other listeners of this topic's cluster.
+    pub(in crate::analysis) fn namesakes(&self, key: TopicKey) -> impl Iterator<Item = TopicKey> {
+        self.clusters.alike(self.cluster_of_topic(key)).filter_map(move |cluster| {
+            let index = self.topics.named.0.index(&Scoped { cluster, name: self.topic_name(key) })?;
+            Some(TopicKey(index as u32))
+        })
+    }
+
     pub fn cluster_of_group(&self, key: GroupKey) -> ClusterKey {
         self.groups.cluster(key.0)
     }

@@ -158,7 +158,7 @@ impl Books {
     fn accounts(&self, top: &mut RowLimit, cluster: &Cluster, ledger: &Ledger) -> Table {
         let mut rows = Top::new(top);
         for (partition, log) in ledger.logs().filter(|(partition, _)| self.wants(partition.topic, cluster)) {
-            let unread = ledger.unread(log);
+            let unread = ledger.unread(partition, cluster);
             let of_log = || LedgerCounts {
                 log_start: log.start,
                 log_end: log.end,

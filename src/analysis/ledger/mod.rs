@@ -288,8 +288,20 @@ impl Ledger {
         all
     }
 
+    /// Whether a partition of this name has a reader at a listener that may belong to the same cluster.
+    pub fn may_be_read_elsewhere(&self, partition: PartitionKey, cluster: &Cluster) -> bool {
+        let topics = cluster.namesakes(partition.topic);
+        topics
+            .filter_map(|topic| self.log(PartitionKey { topic, ..partition }))
+            .any(|log| !log.accounts.is_empty())
+    }
+
     /// The offsets that arrived during the capture, and that no reader in it has passed.
-    pub fn unread(&self, log: &Log) -> OffsetRanges {
+    pub fn unread(&self, partition: PartitionKey, cluster: &Cluster) -> OffsetRanges {
+        let Some(log) = self.log(partition) else { return OffsetRanges::default() };
+        if self.may_be_read_elsewhere(partition, cluster) {
+            return OffsetRanges::default();
+        }
         let mut unread = OffsetRanges::of(log.arrived());
         for account in log.accounts.iter().map(|key| self.account(*key)) {
             // It has read what precedes the first of its requests or commits that the capture has.

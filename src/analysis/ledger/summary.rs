@@ -50,8 +50,9 @@ struct Topic {
     /// The acknowledged records that a truncation took.
     lost: u64,
     readers: Vec<(Reverse<u64>, String)>,
-    /// Whether it has readers that the filter leaves out.
+    /// Whether it has readers that the filter leaves out, or may have some at another listener.
     has_other_readers: bool,
+    may_be_written_elsewhere: bool,
     /// The partitions that were written to and have no reader, with their records.
     unread: BTreeMap<i32, u64>,
 }
@@ -125,15 +126,19 @@ pub(in crate::analysis) fn lines(
         }
     }
     for (partition, log) in ledger.logs().filter(|(_, log)| log.records > 0 && log.accounts.is_empty()) {
-        topics
-            .entry(partition.topic)
-            .and_modify(|topic| _ = topic.unread.insert(partition.index, log.records));
+        let Some(topic) = topics.get_mut(&partition.topic) else { continue };
+        if ledger.may_be_read_elsewhere(partition, cluster) {
+            topic.has_other_readers = true;
+        } else {
+            topic.unread.insert(partition.index, log.records);
+        }
     }
     for (partition, history) in cluster.histories() {
         topics.entry(partition.topic).and_modify(|topic| topic.lost += history.lost_records());
     }
 
     for (key, topic) in &mut topics {
+        topic.may_be_written_elsewhere = cluster.namesakes(*key).any(|other| partitions.contains_key(&other));
         if partly_selected.contains(key) || !selected.is_by_names {
             topic.lost = 0;
             // That nobody reads a topic is true of any part of it.
@@ -209,6 +214,9 @@ impl Topic {
         let written = match &self.written {
             Some(written) => written,
             None if has_filter => "no producer in the selected messages",
+            None if self.may_be_written_elsewhere => {
+                "producers unknown, because another listener may belong to this cluster"
+            }
             None if cluster.coverage().is_whole(View::CAPTURE.requests()) => "no producer in the capture",
             None => "producers unknown, because requests are missing or truncated",
         };

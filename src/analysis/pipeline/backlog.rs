@@ -134,13 +134,14 @@ impl Backlog {
 
     /// Takes from a step what helps the earlier ones.
     fn learn(&mut self, step: &Step<'_>) {
-        if self.patience != Patience::All {
-            return;
-        }
         match step {
-            Step::Named(tie) => self.labels.state(*tie),
-            Step::Exchange(labeled) if labeled.stage != Stage::Requested && !labeled.is_repeated => {
-                self.clues.add(labeled, &self.labels)
+            Step::Named(tie) if self.patience == Patience::All => self.labels.state(*tie),
+            Step::Exchange(labeled)
+                if self.patience != Patience::None
+                    && labeled.stage != Stage::Requested
+                    && !labeled.is_repeated =>
+            {
+                self.clues.add(labeled, &self.labels, &self.cluster.clusters)
             }
             _ => {}
         }
@@ -196,7 +197,11 @@ impl Backlog {
     #[cold]
     fn guess(&mut self) {
         self.passed = 0;
+        self.clues.compare_clusters(&self.labels, &mut self.cluster.clusters);
         self.cluster.guess_clusters();
+        if self.patience != Patience::All {
+            return;
+        }
         for id in self.clues.infer_names(&mut self.labels, &self.cluster.clusters) {
             naming::rename(id, &mut self.labels, &mut self.cluster);
         }

@@ -2,6 +2,7 @@
 //!
 //! Newer Fetch and Produce requests have only ids, while older ones and commits have only names. Two clues tie them:
 //! the same batch at the same place under both, and a consumer that commits under a name what it fetched under an id.
+//! The same batch also ties two listeners of a cluster that has not stated its id on both.
 //! Clues are collected before exchanges have keys, so the topics here are labels.
 
 mod agreement;
@@ -21,14 +22,18 @@ use offsets::OffsetClues;
 
 /// The number of batches of a topic that are kept. If none of them appears under both the id and the name,
 /// this clue is missed.
-const BATCHES: u8 = 16;
+const BATCHES: u16 = 16;
+/// That number while a listener's cluster is in doubt. The two listeners can have begun at different times, and a
+/// consumer can get a batch before its producer gets the offset.
+const BATCHES_IN_DOUBT: u16 = 1024;
 
 pub(super) struct Clues {
     /// The first batches of each topic, and their number.
     batches: Table<Fingerprint, ()>,
-    kept: Table<Mention, u8>,
-    /// The topics under which these batches were seen.
-    sightings: Table<(Fingerprint, Mention), ()>,
+    kept: Table<Mention, u16>,
+    max_kept: u16,
+    /// The topics under which these batches were seen, and whether they were written there.
+    sightings: Table<(Fingerprint, Mention), bool>,
     offsets: OffsetClues,
 }
 
@@ -61,13 +66,15 @@ impl Clues {
         Clues {
             batches: table(budget),
             kept: table(budget),
+            max_kept: BATCHES,
             sightings: table(budget),
             offsets: OffsetClues::new(budget),
         }
     }
 
     /// Adds an exchange with its outcome.
-    pub fn add(&mut self, labeled: &Labeled<'_>, labels: &Labels) {
+    pub fn add(&mut self, labeled: &Labeled<'_>, labels: &Labels, clusters: &Clusters) {
+        self.max_kept = if clusters.has_undecided_listeners() { BATCHES_IN_DOUBT } else { BATCHES };
         let placement = labeled.placement;
         let client = labeled.exchange.client;
         match &labeled.exchange.details {
@@ -77,10 +84,8 @@ impl Clues {
                     if self.wants_batches(mention, labels)
                         && let Some((batch, offset)) = row.batch.zip(row.base_offset)
                     {
-                        self.add_batch(
-                            mention,
-                            Fingerprint { partition: row.partition.index, offset, crc: batch.crc },
-                        );
+                        let batch = Fingerprint { partition: row.partition.index, offset, crc: batch.crc };
+                        self.add_batch(mention, batch, true);
                     }
                 }
             }
@@ -124,23 +129,48 @@ impl Clues {
         named
     }
 
-    /// Whether the batches of a topic can be a clue, now or when an id appears.
-    fn wants_batches(&self, mention: Mention, labels: &Labels) -> bool {
-        if !labels.is_name(mention.topic) {
-            return labels.lacks_name(mention.topic);
+    /// Tells the clusters which of them show the same batch at the same offset of a partition.
+    pub fn compare_clusters(&self, labels: &Labels, clusters: &mut Clusters) {
+        if !clusters.are_several() {
+            return;
         }
-        labels.has_unnamed_ids() || self.kept.get(&mention).is_none_or(|kept| *kept < BATCHES)
+        let mut seen: BTreeMap<(TopicKey, Fingerprint), BTreeMap<ClusterKey, bool>> = BTreeMap::new();
+        for ((batch, mention), is_written) in self.sightings.iter() {
+            let name = labels.topic(mention.topic).and_then(|(_, label)| label.name).unwrap_or(mention.topic);
+            let cluster = clusters.presumed(mention.placement);
+            *seen.entry((name, *batch)).or_default().entry(cluster).or_default() |= is_written;
+        }
+        // An application that writes each batch to two new clusters gets the same offsets from both.
+        for sides in
+            seen.values().filter(|sides| sides.values().filter(|is_written| **is_written).count() < 2)
+        {
+            for (a, b) in sides.keys().zip(sides.keys().skip(1)) {
+                clusters.add_common_batch(*a, *b);
+            }
+        }
     }
 
-    fn add_batch(&mut self, mention: Mention, batch: Fingerprint) {
+    /// Whether the batches of a topic can be a clue, now or when an id or a listener appears.
+    fn wants_batches(&self, mention: Mention, labels: &Labels) -> bool {
+        let can_tie_id = if labels.is_name(mention.topic) {
+            labels.has_unnamed_ids()
+        } else {
+            labels.lacks_name(mention.topic)
+        };
+        can_tie_id || self.kept.get(&mention).is_none_or(|kept| *kept < self.max_kept)
+    }
+
+    fn add_batch(&mut self, mention: Mention, batch: Fingerprint, is_written: bool) {
         if let Some(kept) = self.kept.get_or_default(&mention)
-            && *kept < BATCHES
+            && *kept < self.max_kept
         {
             *kept += 1;
             self.batches.insert(batch, ());
         }
-        if self.batches.get(&batch).is_some() {
-            self.sightings.insert((batch, mention), ());
+        if self.batches.get(&batch).is_some()
+            && let Some(was_written) = self.sightings.get_or_default(&(batch, mention))
+        {
+            *was_written |= is_written;
         }
     }
 
@@ -148,14 +178,15 @@ impl Clues {
         for (batch, _) in batches(records) {
             // The markers of a transaction are the same in all of its topics.
             if !batch.is_control {
-                self.add_batch(mention, Fingerprint { partition, offset: batch.base_offset, crc: batch.crc });
+                let batch = Fingerprint { partition, offset: batch.base_offset, crc: batch.crc };
+                self.add_batch(mention, batch, false);
             }
         }
     }
 
     fn candidates_by_batches(&self, untied: &Untied<'_>) -> BTreeSet<Candidate> {
         let mut topics: BTreeMap<(ClusterKey, Fingerprint), BTreeSet<TopicKey>> = BTreeMap::new();
-        for ((batch, mention), ()) in self.sightings.iter() {
+        for ((batch, mention), _) in self.sightings.iter() {
             if let Some(cluster) = untied.cluster_of(mention.topic, mention.placement) {
                 topics.entry((cluster, *batch)).or_default().insert(mention.topic);
             }

@@ -76,8 +76,11 @@ fn find_unread_deletions(report: &Report<'_>) -> BTreeMap<TopicKey, Lost> {
         else {
             continue;
         };
-        let offsets: u64 =
-            ledger.unread(log).within(i64::MIN..start).map(|range| log.written.count_within(range)).sum();
+        let offsets: u64 = ledger
+            .unread(partition, cluster)
+            .within(i64::MIN..start)
+            .map(|range| log.written.count_within(range))
+            .sum();
         let accounts = || log.accounts.iter().map(|key| ledger.account(*key));
         let is_old = log
             .producer

@@ -74,6 +74,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let may_be_own = |other: Reader| other == found.reader || other.group().is_none() || group.is_none();
         let is_unread = |(partition, log): &&(PartitionKey, &Log)| {
             !assigned.contains(partition)
+                && !ledger.may_be_read_elsewhere(*partition, cluster)
                 && !log.accounts.iter().any(|key| may_be_own(ledger.reader_of(ledger.account(*key))))
                 && log.growth.is_some_and(|[first, _]| {
                     cluster.coverage().longest_observed(client, first.time.max(began), last) >= UNREAD

@@ -35,7 +35,9 @@ pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
     let producers = ledger.producers();
     let read = BTreeSet::from_iter(ledger.accounts().map(|one| one.partition.topic));
-    let unread = producers.iter().filter(|(topic, _)| !read.contains(topic));
+    let is_read =
+        |topic| read.contains(&topic) || cluster.namesakes(topic).any(|other| read.contains(&other));
+    let unread = producers.iter().filter(|(topic, _)| !is_read(**topic));
     let mut unread = Vec::from_iter(
         unread.map(|(topic, all)| (all.iter().map(|(_, one)| one.records).sum::<u64>(), *topic)),
     );
