@@ -85,8 +85,12 @@ pub(super) struct HalfConnection {
     searched: usize,
     /// Whether the data begins with a message.
     pub is_aligned: bool,
-    /// Whether its sender cannot be the broker.
-    pub is_client: bool,
+    /// Whether one of its frames is a valid request with a readable client id.
+    pub names_client: bool,
+    /// Whether one of its frames has the correlation id of a request of the other side.
+    pub has_answer: bool,
+    /// Whether its frames are only weighed as requests.
+    pub skips_responses: bool,
     /// The number of bytes that have been [diagnosed](super::FirstRequests).
     pub diagnosed: usize,
 }
@@ -102,6 +106,14 @@ impl HalfConnection {
     /// The requests found, newest first.
     pub fn requests(&self) -> impl DoubleEndedIterator<Item = OpenRequest> {
         self.requests.iter().copied()
+    }
+
+    /// Discards the evidence, and returns the bytes so that they can be weighed again.
+    pub fn restart(&mut self) -> Vec<u8> {
+        self.chains.clear();
+        self.requests.clear();
+        self.searched = 0;
+        std::mem::take(&mut self.bytes)
     }
 
     /// Adds data of a segment.
@@ -143,7 +155,11 @@ impl HalfConnection {
                 }
                 let frame = Frame { bytes: &rest[..whole.min(rest.len())], sized: true };
                 let (as_request, request) = weight::as_request(decoder, frame);
-                let as_response = match self.is_client {
+                self.names_client = self.names_client || weight::is_named_request(decoder, frame, as_request);
+                if let Ok((_, id)) = response_header(frame.content()) {
+                    self.has_answer |= other.requests().any(|request| request.id == id);
+                }
+                let as_response = match self.skips_responses {
                     true => weight::MISFIT,
                     false => weight::as_response(decoder, frame, other.requests()),
                 };
@@ -218,6 +234,11 @@ impl HalfConnection {
     /// The evidence for messages of this direction.
     pub fn weight(&self, direction: Direction) -> i32 {
         self.best(direction).map_or(0, |chain| chain.weight(direction))
+    }
+
+    /// Whether the data weighs as requests. SASL tokens alone do not count, since many short frames pass for one.
+    pub fn has_requests(&self) -> bool {
+        (self.names_client || !self.requests.is_empty()) && self.weight(Direction::Request) > 0
     }
 
     /// The number of complete frames that can be messages of this direction.

@@ -4,6 +4,10 @@
 //! response as well as with a request. So data is buffered until there is enough evidence: the frames of each
 //! side are evaluated as requests and as responses, and the evidence is added up. Ports matter only if the
 //! data is inconclusive. Before data is given up, `first_request` looks for a mistake in it.
+//!
+//! Without a handshake or a likely broker's port, nothing but the data speaks for Kafka, and most such connections
+//! are of other protocols. An id and some small numbers are a valid response of some API, so there it is the requests
+//! that decide.
 
 mod backlog;
 mod first_request;
@@ -54,6 +58,9 @@ const CERTAIN: i32 = 40 * BIT;
 const LIKELY_WHEN_IDLE: i32 = 24 * BIT;
 /// The same if no more data can arrive or be waited for.
 const LIKELY: i32 = 16 * BIT;
+/// The further evidence required without a handshake, a likely broker's port and a client id. It is more than a single
+/// frame of another protocol gets by chance.
+const WITHOUT_SUPPORT: i32 = 64 * BIT;
 /// The minimum difference in evidence between the two sides being the client.
 const MIN_MARGIN: i32 = 8 * BIT;
 /// The number of bytes after which a decision is made with what there is. If they show nothing, they are skipped, and
@@ -76,6 +83,14 @@ pub struct Recognition {
     prior: [i32; 2],
     halves: [HalfConnection; 2],
     held: Vec<Held>,
+    /// Whether the capture has only one packet. Somebody has picked it, so it is judged like the bytes of a file.
+    pub is_picked: bool,
+    /// Whether each direction has had data, including discarded data.
+    has_sent: [bool; 2],
+    /// Whether the buffered data of a side has weighed as requests.
+    has_requests: bool,
+    /// Whether buffered frames have not been weighed as responses.
+    lacks_response_weights: bool,
     /// Whether the first bytes of the connection have been discarded.
     has_forgotten: bool,
     /// The direction whose first bytes are a malformed request.
@@ -86,7 +101,7 @@ pub struct Recognition {
 const KNOWN_BROKER: i32 = 64 * BIT;
 /// The weight of a port commonly used by brokers.
 const USUAL_PORT: i32 = 14 * BIT;
-/// The weight of such a port that a client can get too, like 39092. It loses against a lower one.
+/// The weight of such a port that a client can get too, like 39092. It counts only against another such port.
 const USUAL_CLIENT_PORT: i32 = USUAL_PORT - 1;
 /// The first port that Linux gives to clients.
 const FIRST_CLIENT_PORT: u16 = 32768;
@@ -98,10 +113,11 @@ pub fn is_usual_port(port: u16) -> bool {
 
 /// The evidence of the endpoints for requests in forward and in backward direction.
 fn prior(opening: &Opening, is_broker: impl Fn(&Endpoint) -> bool) -> [i32; 2] {
+    let are_client_ports = opening.to.port.min(opening.from.port) >= FIRST_CLIENT_PORT;
     [&opening.to, &opening.from].map(|end| match is_broker(end) {
         true => KNOWN_BROKER,
         false if is_usual_port(end.port) && end.port < FIRST_CLIENT_PORT => USUAL_PORT,
-        false if is_usual_port(end.port) => USUAL_CLIENT_PORT,
+        false if is_usual_port(end.port) && are_client_ports => USUAL_CLIENT_PORT,
         false => 0,
     })
 }
@@ -133,6 +149,10 @@ impl Recognition {
             prior: prior(opening, is_broker),
             halves: Default::default(),
             held: Vec::new(),
+            is_picked: false,
+            has_sent: [false; 2],
+            has_requests: false,
+            lacks_response_weights: false,
             has_forgotten: false,
             faulty_client: None,
         }
@@ -141,6 +161,11 @@ impl Recognition {
     /// Whether the receiver of each direction was a broker in another connection.
     fn are_known_brokers(&self) -> [bool; 2] {
         self.prior.map(|weight| weight == KNOWN_BROKER)
+    }
+
+    /// Whether nothing but its data can suggest that a direction has requests.
+    fn is_unsupported(&self, client: Flow) -> bool {
+        self.client.is_none() && self.prior[client] == 0 && !self.is_picked
     }
 
     /// Records that a direction begins with a message.
@@ -215,6 +240,7 @@ impl Recognition {
     fn may_begin_request(&self, flow: Flow, catalogue: &Catalogue) -> bool {
         let may_be_client = self.client.map_or(!self.is_from_likely_broker(flow), |client| client == flow);
         may_be_client
+            && !self.is_unsupported(flow)
             && !self.has_forgotten
             && self.holds(flow)
             && may_name_api(catalogue, &self.halves[flow].bytes)
@@ -298,8 +324,9 @@ impl Recognition {
     ) -> Verdict {
         let StreamPosition { flow, is_ahead, .. } = position;
         self.held.push(Held { flow, length: bytes.len(), packet, is_ahead });
+        self.has_sent[flow] = true;
         self.halves[flow].push(bytes);
-        self.follow(decoder, false);
+        self.weigh(decoder, self.held.len() > 1, false);
         self.verdict(CERTAIN)
     }
 
@@ -344,6 +371,8 @@ impl Recognition {
     /// Discards the buffered data. Returns the segments without their bytes.
     pub fn forget(&mut self) -> Vec<ReleasedSegment> {
         self.halves = Default::default();
+        self.has_requests = false;
+        self.lacks_response_weights = false;
         self.has_forgotten = true;
         let skip = |Held { flow, length, packet, is_ahead }| ReleasedSegment {
             flow,
@@ -367,16 +396,48 @@ impl Recognition {
         }
     }
 
+    /// Weighs the data that has arrived. Comparing a frame with all responses takes long, so that waits until the result
+    /// can matter. `is_due` is whether the other side has had its time to answer.
+    fn weigh(&mut self, decoder: &mut Decoder<'_>, is_due: bool, ended: bool) {
+        let is_supported = !Flow::BOTH.into_iter().all(|flow| self.is_unsupported(flow));
+        let is_one_way = is_due && self.has_sent != [true; 2];
+        if !is_supported && !is_one_way && !self.has_requests {
+            self.lacks_response_weights = true;
+            self.follow(decoder, ended);
+            self.has_requests = self.halves.iter().any(HalfConnection::has_requests);
+            if !self.has_requests {
+                return;
+            }
+        }
+        if std::mem::take(&mut self.lacks_response_weights) {
+            self.follow_again(decoder);
+        }
+        self.follow(decoder, ended);
+    }
+
+    /// Follows the buffered segments from the first one.
+    fn follow_again(&mut self, decoder: &mut Decoder<'_>) {
+        let sent = self.halves.each_mut().map(HalfConnection::restart);
+        for index in 0..self.held.len() {
+            let Held { flow, length, .. } = self.held[index];
+            let half = &mut self.halves[flow];
+            half.push(&sent[flow][half.bytes.len()..][..length]);
+            self.follow(decoder, false);
+        }
+    }
+
     fn follow(&mut self, decoder: &mut Decoder<'_>, ended: bool) {
         // Further data is only kept for a diagnosis.
         if self.has_misfit_client() {
             return;
         }
-        // Comparing a frame with all responses takes long, so it is not done where the sides are known.
+        // A known client sends no responses.
         let [to_broker, from_broker] = self.are_known_brokers();
         let [forward, backward] = &mut self.halves;
-        forward.is_client = self.client.is_some() || to_broker && !from_broker;
-        backward.is_client = self.client.is_none() && from_broker && !to_broker;
+        forward.skips_responses =
+            self.lacks_response_weights || self.client.is_some() || to_broker && !from_broker;
+        backward.skips_responses =
+            self.lacks_response_weights || self.client.is_none() && from_broker && !to_broker;
         forward.follow(decoder, backward, ended);
         backward.follow(decoder, forward, ended);
     }
@@ -395,8 +456,18 @@ impl Recognition {
         half.is_some_and(|half| half.is_aligned && half.weight(Direction::Request) < 0)
     }
 
+    /// Whether the data of a direction, if there is any, lets its sender be the client.
+    fn may_be_client(&self, client: Flow) -> bool {
+        let half = &self.halves[client];
+        if self.is_unsupported(client) && self.has_sent[client] {
+            let is_ignored = self.has_sent[!client] && !self.halves[!client].has_answer;
+            half.has_requests() && (half.names_client || !is_ignored)
+        } else {
+            half.weight(Direction::Request) >= 0
+        }
+    }
+
     fn verdict(&self, least: i32) -> Verdict {
-        let may_be_client = |client: Flow| self.halves[client].weight(Direction::Request) >= 0;
         if self.has_misfit_client() {
             return Verdict::Foreign;
         }
@@ -404,7 +475,7 @@ impl Recognition {
             Some(known) if known != client => i32::MIN / 2,
             None if self.would_answer_broker(client) => i32::MIN / 2,
             // Responses alone are not enough if the other side sends no requests.
-            _ if !may_be_client(client) => i32::MIN / 2,
+            _ if !self.may_be_client(client) => i32::MIN / 2,
             _ => self.weight(client),
         });
         let (client, weight, other) = if forward >= backward {
@@ -412,12 +483,14 @@ impl Recognition {
         } else {
             (Flow::Backward, backward, forward)
         };
-        // The client's next data can be more conclusive than a single response.
+        // The client's next data can be more conclusive than the first responses.
         let (requests, responses) = (&self.halves[client], &self.halves[!client]);
         let is_early = least == CERTAIN
             && self.prior[client] == 0
             && requests.bytes.is_empty()
-            && responses.frames(Direction::Response) < 2;
+            && (self.client.is_none() || responses.frames(Direction::Response) < 2);
+        let lacks_support = self.is_unsupported(client) && !requests.names_client;
+        let least = if lacks_support { least + WITHOUT_SUPPORT } else { least };
         if !is_early && weight >= least && weight - other >= MIN_MARGIN {
             Verdict::Kafka(client)
         } else {
@@ -431,8 +504,12 @@ impl Recognition {
         opening: &Opening,
         is_broker: impl Fn(&Endpoint) -> bool,
         urgency: Urgency,
+        decoder: &mut Decoder<'_>,
     ) -> Verdict {
         self.prior = prior(opening, is_broker);
+        if self.lacks_response_weights {
+            self.weigh(decoder, true, false);
+        }
         self.verdict(match urgency {
             Urgency::Idle => LIKELY_WHEN_IDLE,
             Urgency::Blocking => LIKELY,
@@ -447,7 +524,7 @@ impl Recognition {
         decoder: &mut Decoder<'_>,
     ) -> Verdict {
         self.prior = prior(opening, is_broker);
-        self.follow(decoder, true);
+        self.weigh(decoder, true, true);
         self.verdict(LIKELY)
     }
 }

@@ -85,6 +85,16 @@ fn begins_client_id(frame: Frame<'_>) -> bool {
     })
 }
 
+/// Whether a frame of this weight as a request has a readable client id, and is valid as far as it goes. The header
+/// alone is not enough: that of RabbitMQ streams has a key, a version and an id too, and is often followed by a name.
+pub(super) fn is_named_request(decoder: &Decoder<'_>, frame: Frame<'_>, weight: i32) -> bool {
+    let frame = beginning(frame, MAX_EXAMINED);
+    let is_sound = |found: Candidate| found.fit.grade == Grade::Sound;
+    weight > MAX_OF_UNKNOWN_API
+        && (matching::names_client(frame) || begins_client_id(frame))
+        && (!is_whole(frame) || matching::request(decoder.catalogue(), frame).is_some_and(is_sound))
+}
+
 /// Whether a frame is complete.
 fn is_whole(frame: Frame<'_>) -> bool {
     frame.size().is_some_and(|size| usize::try_from(size) == Ok(frame.content().len()))

@@ -120,7 +120,12 @@ impl StreamHandler<'_, '_> {
         let was_holding = holding.is_some();
         if let Some(mut recognition) = holding {
             let is_broker = |end: &Endpoint| self.state.brokers.contains(end);
-            let verdict = recognition.verdict_so_far(&conn.opening, is_broker, urgency);
+            let verdict = recognition.verdict_so_far(
+                &conn.opening,
+                is_broker,
+                urgency,
+                &mut self.state.current.decoder,
+            );
             let verdict = self.reconsider(&conn, &mut recognition, verdict);
             self.settle(&mut conn, recognition, verdict);
         }
@@ -144,9 +149,10 @@ impl StreamHandler<'_, '_> {
         let Some(mut recognition) = conn.recognition.take_if(|recognition| recognition.is_holding()) else {
             return;
         };
+        let has_ended = reason == Reason::End;
+        recognition.is_picked = has_ended && self.state.progress.read == 1;
         let is_broker = |end: &Endpoint| self.state.brokers.contains(end);
         let mut verdict = recognition.conclude(&conn.opening, is_broker, &mut self.state.current.decoder);
-        let has_ended = reason == Reason::End;
         if verdict == Verdict::Undecided && has_ended {
             verdict = Verdict::Foreign;
         }
