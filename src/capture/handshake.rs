@@ -47,6 +47,8 @@ pub(super) struct Handshake {
     hello: Vec<u8>,
     /// Whether the ClientHello has a server name.
     pub has_server_name: Option<bool>,
+    /// Whether the ClientHello offers HTTP by ALPN.
+    pub offers_http: bool,
     failure: Option<FailedHandshake>,
     /// Whether it can no longer fail.
     is_over: bool,
@@ -79,6 +81,7 @@ impl Handshake {
             messages,
             hello: Vec::new(),
             has_server_name: None,
+            offers_http: false,
             failure: None,
             is_over: false,
             awaits_finished: false,
@@ -160,6 +163,7 @@ impl Handshake {
         let [_, 0, high, low, ref body @ ..] = self.hello[..] else { return self.hello.truncate(4) };
         if body.len() >= usize::from(u16::from_be_bytes([high, low])) {
             let hello = Hello::parse(&std::mem::take(&mut self.hello)).filter(|hello| hello.is_client);
+            self.offers_http = hello.as_ref().is_some_and(Hello::names_http);
             self.has_server_name = hello.map(|hello| hello.server_name.is_some());
         }
     }

@@ -5,8 +5,13 @@ use crate::common;
 
 use std::net::SocketAddr;
 
-use common::cut_captures::{collect, connection, read};
+use common::cut_captures::{Sent, collect, connection, read};
+use fastrand::Rng;
+use kdissect::capture::Settings;
+use kdissect::capture::Side::{Broker, Client};
 use kdissect::protocol::layout::Catalogue;
+
+use super::wire::{Wire, heartbeat};
 
 /// The number of packets omitted at the beginning.
 const SKIPPED: [usize; 3] = [0, 4, 10];
@@ -191,4 +196,130 @@ fn other_protocols_with_frames_are_not_kafka() {
         }
     }
     assert_eq!(detected, 0);
+}
+
+/// A port that suggests no broker.
+const OTHER_PORT: u16 = 7000;
+
+/// A session like those of ZooKeeper: ids that count up, small numbers, paths and many zeros.
+fn coordination(random: &mut Rng) -> Turns {
+    let mut turns = Vec::new();
+    let first = random.i32(1..200);
+    for id in first..first + 6 {
+        let (id, change) = (id.to_be_bytes(), random.i64(1..400).to_be_bytes());
+        let path = sized(&[random.choice(["/locks/elm", "/services/fir/leader", "/a"]).unwrap().as_bytes()]);
+        let value = sized(&[format!("{{\"load\":{}}}", random.u16(..)).as_bytes()]);
+        let state = [&change[..], &change, &1_700_000_000_000_i64.to_be_bytes(), &[0; 36], &change].concat();
+        let (operation, arguments, result): (i32, _, _) = match random.u8(..5) {
+            0 => (1, [&path[..], &value, &[0; 8]].concat(), path),
+            1 => (3, [&path[..], &[1]].concat(), state),
+            2 => (4, [&path[..], &[0]].concat(), [value, state].concat()),
+            3 => (5, [&path[..], &value, &[0xff; 4]].concat(), state),
+            _ => (11, Vec::new(), Vec::new()),
+        };
+        turns.push(sized(&[&id, &operation.to_be_bytes(), &arguments]));
+        turns.push(sized(&[&id, &change, &[0; 4], &result]));
+    }
+    turns
+}
+
+/// Queries like those of RabbitMQ streams. They begin with a key, a version, an id and a name, as requests do.
+fn stream_queries() -> Turns {
+    let exchange = |id: i32| {
+        let query = sized(&[&[0, 5, 0, 1], &id.to_be_bytes(), b"\0\x06writer\0\x0bpine-events"]);
+        [query, sized(&[&[0x80, 5, 0, 1], &id.to_be_bytes(), &[0, 1], &[0; 8]])]
+    };
+    (1..7).flat_map(exchange).collect()
+}
+
+#[test]
+fn generated_sessions_are_not_kafka_wherever_they_begin_and_end() {
+    let mut random = Rng::with_seed(common::seed());
+    let generated = [("coordination", coordination(&mut random)), ("streams", stream_queries())];
+    for (name, turns) in conversations().into_iter().chain(generated) {
+        let sent = connection(&turns, OTHER_PORT, true);
+        // A single packet is judged like the bytes of a file.
+        for start in 3..sent.len() - 1 {
+            for range in [start..start + 2, start..sent.len()] {
+                let found = collect(common::catalogue(), &sent, |index, _| range.contains(&index));
+                assert_eq!(found, [], "{name}, packets {range:?}");
+            }
+        }
+    }
+}
+
+/// The first packets of a sample, with its brokers on another port.
+fn on_other_port(sample: &str) -> Vec<Sent> {
+    let mut sent = read(&common::samples().join("captures").join(sample));
+    let broker = sent.iter().find(|each| each.segment.syn).unwrap().segment.destination.port();
+    for Sent { segment, .. } in &mut sent {
+        for end in [&mut segment.source, &mut segment.destination] {
+            if end.port() == broker {
+                end.set_port(OTHER_PORT);
+            }
+        }
+    }
+    sent.truncate(60);
+    sent
+}
+
+#[test]
+fn short_parts_of_recordings_on_another_port_have_their_requests() {
+    for sample in ["java_admin.pcap", "kafkajs_codecs.pcap", "librdkafka_consumer_group.pcap"] {
+        let sent = on_other_port(sample);
+        let mut requests = collect(common::catalogue(), &sent, |_, _| true);
+        requests.retain(|message| message.is_request);
+        assert!(requests.len() > 3, "{sample}");
+        for request in requests {
+            for range in [request.first..request.last + 2, request.first.saturating_sub(3)..request.last + 4]
+            {
+                let found = collect(common::catalogue(), &sent, |index, _| range.contains(&index));
+                assert!(found.contains(&request), "{sample}, packets {range:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn recordings_of_tls_have_no_message_wherever_they_begin() {
+    let sent = on_other_port("kafkajs_tls.pcap");
+    for start in 0..sent.len() {
+        assert_eq!(collect(common::catalogue(), &sent, |index, _| index >= start), [], "from {start}");
+    }
+}
+
+#[test]
+fn a_mistake_is_only_searched_for_where_something_suggests_a_broker() {
+    // The client id has the length of a compact string.
+    let [request, _] = heartbeat(1);
+    let faulty = sized(&[&request[4..12], &[request[13] + 1], &request[14..]]);
+    let refused = |wire: Wire| wire.client(&faulty).reset(Broker).read().malformed;
+    assert_eq!(refused(Wire::joined(OTHER_PORT).syn(Client).syn(Broker)), [true]);
+    assert_eq!(refused(Wire::joined(9092)), [true]);
+    assert!(refused(Wire::joined(OTHER_PORT)).is_empty());
+    assert_eq!(Wire::joined(OTHER_PORT).client(&faulty).read().malformed, [true], "a single packet");
+}
+
+#[test]
+fn tls_that_offers_http_is_another_protocol_unless_it_goes_to_a_broker() {
+    let short = |bytes: &[u8]| [&(bytes.len() as u16).to_be_bytes(), bytes].concat();
+    for (protocols, port, is_web) in [
+        (&b"\x02h2\x08http/1.1"[..], 443, true),
+        (b"\x08http/1.1", OTHER_PORT, true),
+        (b"\x05kafka", 443, false),
+        (b"\x02h2", 9093, false),
+        (b"\x02h2", 7003, false),
+    ] {
+        let extensions = short(&[&[0, 16][..], &short(&short(protocols))].concat());
+        let hello = [&[3, 3][..], &[7; 32], &[0, 0, 2, 0x13, 1, 1, 0], &extensions].concat();
+        let record = [&[22, 3, 1][..], &short(&[&[1, 0][..], &short(&hello)].concat())].concat();
+        let data = [&[23, 3, 3][..], &short(&[9; 90])].concat();
+        for piece in [30, 1000] {
+            let wire = Wire::joined(port).syn(Client).syn(Broker).pieces(Client, &record, piece);
+            let wire = wire.broker(&data).client(&data).client(&data).broker(&data);
+            let found = wire.read_with(Settings { ports: vec![7003], ..Settings::default() });
+            assert_eq!(found.closed[0].is_encrypted, !is_web, "{port}");
+            assert_eq!(found.text().contains("ALPN"), !is_web, "{}", found.text());
+        }
+    }
 }

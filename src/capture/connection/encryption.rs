@@ -93,6 +93,11 @@ impl Encryption {
         }
     }
 
+    /// Returns `true` once, when the ClientHello is whole and offers HTTP.
+    pub fn take_http_offer(&mut self) -> bool {
+        self.handshake.as_mut().is_some_and(|handshake| std::mem::take(&mut handshake.offers_http))
+    }
+
     /// Whether no application data has followed the handshake so far.
     pub fn has_only_handshake(&self) -> bool {
         match &self.tls {
@@ -176,6 +181,13 @@ impl SessionConnection {
             self.encryption.client_hello = Some(ClientHello { flow, packet });
         }
         Some(hello)
+    }
+
+    /// Recognizes the connection as web traffic. Its TLS hides no messages, so nothing is kept of it.
+    pub fn set_https(&mut self) {
+        self.encryption = Encryption::default();
+        self.other_format = Some("HTTPS");
+        self.set_foreign();
     }
 
     /// The ClientHello, if the other side was captured but has not sent data.

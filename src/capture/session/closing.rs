@@ -45,14 +45,19 @@ impl StreamHandler<'_, '_> {
     }
 
     /// Whether the server, or the one that the client has asked a proxy for, is expected to be a broker.
-    pub(super) fn is_meant_for_broker(&self, conn: &SessionConnection) -> bool {
+    pub(super) fn leads_to_broker(&self, conn: &SessionConnection) -> bool {
         let brokers = &self.state.brokers;
-        let Some(server) = conn.proxy.tunnel_server() else {
-            return conn.is_forced || brokers.is_expected_at(conn.broker());
-        };
-        // The content of an open tunnel speaks for itself.
+        match conn.proxy.tunnel_server() {
+            Some(server) => brokers.is_expected_behind(conn.broker(), server, &self.state.settings.ports),
+            None => conn.is_forced || brokers.is_expected_at(conn.broker()),
+        }
+    }
+
+    /// Whether a connection leads to a broker, unless it is an open tunnel, whose content speaks for itself.
+    pub(super) fn is_meant_for_broker(&self, conn: &SessionConnection) -> bool {
         let is_readable = conn.proxy_refusal().is_none() && !conn.encryption.is_used;
-        !is_readable && brokers.is_expected_behind(conn.broker(), server, &self.state.settings.ports)
+        let is_open_tunnel = is_readable && conn.proxy.tunnel_server().is_some();
+        !is_open_tunnel && self.leads_to_broker(conn)
     }
 
     /// Says why a connection to a broker had no message, if TCP or a proxy shows it.

@@ -207,6 +207,9 @@ impl StreamHandler<'_, '_> {
     fn partial_data(&mut self, position: StreamPosition, bytes: &[u8], packet: PacketRef) {
         let Some(mut conn) = self.state.connections.take(position.connection) else { return };
         let bytes = &*conn.read_beginning(position, bytes);
+        if conn.encryption.take_http_offer() && !self.leads_to_broker(&conn) {
+            conn.set_https();
+        }
         if !bytes.is_empty() && !self.tls_data(&mut conn, position, bytes, packet) {
             self.plain_data(&mut conn, position, bytes, packet);
         }

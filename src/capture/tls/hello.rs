@@ -76,6 +76,11 @@ impl Hello {
         hello(message).ok().map(|(_, hello)| hello)
     }
 
+    /// Whether a version of HTTP is among its application protocols.
+    pub(crate) fn names_http(&self) -> bool {
+        self.protocols.iter().any(|name| name == "h2" || name.starts_with("http/"))
+    }
+
     /// Whether it is a HelloRetryRequest.
     pub fn is_retry(&self) -> bool {
         !self.is_client && self.random == RETRY
