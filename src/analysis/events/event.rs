@@ -6,6 +6,7 @@ use super::{
 };
 use crate::analysis::Api;
 use crate::analysis::keys::{ClientKey, ClusterKey, GroupKey, TopicKey, TransactionKey};
+use crate::capture::tcp::SeqNumber;
 use crate::capture::{
     CaptureNote, ClosedConnection, ConnectFailure, ConnectionEnd, DEFAULT_REBALANCE_TIMEOUT_MS, Duration,
     Endpoint, FailedHandshake, FirstLeg, LONG_POLL_GRACE, Latency, Period, Segment, Side, Time, elapsed,
@@ -136,6 +137,11 @@ pub struct Exchange {
     pub response: Option<Stamp>,
     /// Whether only a response would show that the broker got all of the request.
     pub is_request_partial: bool,
+    /// Whether the capture shows that the last bytes of a request without a response were never sent, or that TCP
+    /// never acknowledged them.
+    pub is_request_undelivered: bool,
+    /// The sequence number after the request. Unknown unless segments are added.
+    pub request_end: Option<SeqNumber>,
     /// The ways of the two messages. [`Exchange::timing`] adds the wait between them.
     pub request_transfer: Transfer,
     pub response_transfer: Transfer,

@@ -5,7 +5,7 @@ use super::loss_episodes::LossEpisodes;
 use super::round_trip::{RoundTrip, Stopwatch, leg};
 use super::wakeup::{Wakeup, WakeupWatch};
 use crate::analysis::keys::ClientKey;
-use crate::capture::tcp::{Classified, Classifier, Flow, SegmentKind, SendState};
+use crate::capture::tcp::{Classified, Classifier, Flow, SegmentKind, SendState, SeqNumber};
 use crate::capture::{Duration, Endpoint, EndpointPair, Period, Segment, Time};
 use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
 
@@ -55,6 +55,8 @@ pub struct SegmentCounts {
     pub last_data: Option<Time>,
     /// Whether the other side has acknowledged all data.
     pub is_acknowledged: bool,
+    /// Whether it has replied to the last data, but without acknowledging all of it.
+    pub is_partly_acknowledged: bool,
     /// The number of retransmissions since new data was last sent or acknowledged.
     pub trailing_retransmissions: u32,
     /// The number of segments with data.
@@ -440,6 +442,29 @@ impl Flows {
         if senders[first].has_moved && legs.is_exact { legs.with_total(tcp.round_trip) } else { legs }
     }
 
+    /// The sequence number after the data that one side has sent so far.
+    pub fn position(&self, sender: Endpoint, receiver: Endpoint) -> Option<SeqNumber> {
+        if self.pairs.is_empty() {
+            return None;
+        }
+        let (key, flow) = key(sender, receiver);
+        self.pairs.get(&key)?.tcp.senders[flow].next
+    }
+
+    /// Whether the capture shows that the data up to a [position](Flows::position) has not been acknowledged.
+    pub fn lacks_acknowledgment(&self, sender: Endpoint, receiver: Endpoint, end: SeqNumber) -> bool {
+        let (key, flow) = key(sender, receiver);
+        let Some(Pair { senders, tcp, rare, has_invented_acks, .. }) = self.pairs.get(&key) else {
+            return false;
+        };
+        let state = &tcp.senders[flow];
+        let is_retransmitted = rare.as_ref().is_some_and(|rare| rare.flows[flow].trailing_retransmissions > 0);
+        // Some captures have only the segments with data.
+        let has_bare_acknowledgments = !has_invented_acks
+            && (state.is_partly_acknowledged() || senders.iter().any(|sender| sender.has_bare_acknowledgment));
+        state.acknowledged < Some(end) && (is_retransmitted || has_bare_acknowledgments)
+    }
+
     /// The last time at which the receiver of a message has announced a full window.
     pub fn last_full_window(&self, receiver: Endpoint, sender: Endpoint) -> Option<Time> {
         let (key, flow) = key(receiver, sender);
@@ -471,6 +496,7 @@ impl Flows {
                 established: (established != 0).then_some(Time(established)),
                 last_data: (bytes > 0 && advanced != 0).then_some(Time(advanced)),
                 is_acknowledged: !is_unacknowledged,
+                is_partly_acknowledged: tcp.senders[flow].is_partly_acknowledged(),
                 wakeup: wakeups.unanswered(flow),
                 has_network_reset: senders[flow].has_network_reset,
                 has_acknowledgments: acknowledged.is_some(),
@@ -489,7 +515,6 @@ impl Flows {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::capture::tcp::SeqNumber;
 
     /// What happens to the second of five segments.
     #[derive(Clone, Copy, PartialEq)]

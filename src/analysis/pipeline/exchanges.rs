@@ -50,7 +50,9 @@ impl Events<'_> {
         exchange.request_transfer = self.transfer(message);
         // With acks=0, no response tells a lost packet from a snap length, which is far more common.
         let has_hole = message.missing > 0 && message.heading.answered;
-        exchange.is_request_partial = message.interrupted_by.is_some() || message.is_unfinished || has_hole;
+        exchange.is_request_undelivered = message.interrupted_by.is_some() || message.is_unfinished;
+        exchange.is_request_partial = exchange.is_request_undelivered || has_hole;
+        exchange.request_end = self.flows.position(exchange.from, exchange.broker);
         if !exchange.request.is_whole {
             exchange.details.drop_truncated_request(exchange.version);
         }
@@ -104,6 +106,7 @@ impl Events<'_> {
     ) {
         let exchange = &mut labeled.exchange;
         exchange.response = Some(stamp);
+        exchange.is_request_undelivered = false;
         exchange.response_transfer = self.transfer(message);
         exchange.round_trip = self.flows.round_trip(exchange.from, exchange.broker);
         exchange.outcome = if scan::is_reliable(message) { Outcome::Answered } else { Outcome::Malformed };
@@ -205,17 +208,20 @@ impl Events<'_> {
         requests.any(|request| Some(request.number) == response.response_to && request.is_selected)
     }
 
-    /// Takes a pending request by its number.
+    /// Takes a pending request by its number, and adds whether it has reached the broker so far.
     pub(super) fn take(&mut self, connection: u64, request: u64) -> Option<Labeled<'static>> {
         let queue = &mut self.connections.get_mut(&connection)?.pending;
         let pending = &mut queue.as_mut()?.0;
         let place = pending.binary_search_by_key(&request, |labeled| labeled.exchange.request.number).ok()?;
-        let labeled = pending.remove(place)?;
+        let mut labeled = pending.remove(place)?;
         if pending.is_empty() {
             self.spare = queue.take();
         }
         self.pending.release(labeled.memory);
         self.pending_memory -= labeled.memory;
+        let Exchange { from, broker, request_end, .. } = *labeled.exchange;
+        labeled.exchange.is_request_undelivered |=
+            request_end.is_some_and(|end| self.flows.lacks_acknowledgment(from, broker, end));
         Some(labeled)
     }
 
@@ -262,6 +268,8 @@ impl Exchange {
             request: sent.stamp,
             response: None,
             is_request_partial: false,
+            is_request_undelivered: false,
+            request_end: None,
             request_transfer: Transfer::default(),
             response_transfer: Transfer::default(),
             outcome: Outcome::Pending,

@@ -202,6 +202,11 @@ impl Classifier {
 }
 
 impl SendState {
+    /// Whether the other side has replied to the outstanding data, but without acknowledging all of it.
+    pub fn is_partly_acknowledged(&self) -> bool {
+        self.partial_acknowledgments > 0
+    }
+
     fn open(&mut self, syn: &Segment<'_>, now: Time) {
         // What was acknowledged between two SYNs can belong to an earlier connection.
         if self.next.replace(syn.sequence + 1).is_some() {

@@ -55,6 +55,8 @@ struct Lost {
     /// `None` if only TCP shows the loss.
     request: Option<Stamp>,
     is_keepalive: bool,
+    /// Whether the last bytes of the request never reached the broker.
+    is_undelivered: bool,
     /// The number of its connection, if a second capture shows that the broker did not send the reset.
     reset_by_network: Option<u64>,
     sent: Time,
@@ -91,6 +93,7 @@ impl Lost {
             client: closed.client,
             request: None,
             is_keepalive,
+            is_undelivered: false,
             reset_by_network: None,
             sent: silence.end,
             end: closed.time().or(flow.retransmissions.times.map(|times| times.end))?,
@@ -136,6 +139,7 @@ impl Observer for State {
                     client: Some(client),
                     request: Some(request),
                     is_keepalive: false,
+                    is_undelivered: exchange.is_request_undelivered,
                     reset_by_network: None,
                     sent,
                     end,
@@ -176,6 +180,10 @@ impl Observer for State {
             // A connection from before the capture has been silent at least since its start.
             lost.idle = Some(cluster.coverage().longest_observed(View::CAPTURE, None, lost.sent))
                 .filter(|idle| *idle >= IDLE);
+        }
+        // If a part of the write got through, the connection had outlasted its silence.
+        if flow.is_partly_acknowledged || lost.is_undelivered && flow.is_acknowledged {
+            lost.idle = Some(Duration::ZERO);
         }
         if closed.flows[1].has_network_reset {
             lost.reset_by_network = Some(connection.number);
@@ -294,6 +302,27 @@ mod tests {
             talk.found().iter().any(|(id, _)| *id == "idle-connection-dropped")
         };
         assert!(is_found(100) && !is_found(9000));
+    }
+
+    #[test]
+    fn a_write_that_gets_partly_through_had_a_connection() {
+        let found = |is_partly_through: bool| {
+            let mut talk = checked();
+            talk.produce(50000, 1, 0);
+            talk.wait(20_000);
+            talk.send_records(50000, &[(RECORDS, records(1, 1600, |_| {}))]);
+            if is_partly_through {
+                talk.acknowledge_all_but(50000, 1400);
+            }
+            let mut talk = talk.repeat(4, 0, |talk, _| {
+                talk.wait(800);
+                talk.send_again(50000, true, 1400);
+            });
+            talk.reset(50000, true);
+            talk.ping(50001);
+            talk.causes()[0].0
+        };
+        assert_eq!([false, true].map(found), ["idle-connection-dropped", "black-hole"]);
     }
 
     #[test]

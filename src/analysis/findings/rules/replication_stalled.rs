@@ -12,7 +12,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "At one leader, at least two writes with acks=all or commits wait 3 s or more, while it answers other \
              requests at once. One is enough if a follower then leaves the ISR. The capture has neither the \
-             leader's replication traffic nor an outage that explains the wait.",
+             leader's replication traffic nor an outage that explains the wait. Requests that never reached the \
+             leader do not count.",
         ],
         severity: "Warning, or as serious as its consequences.",
     },
@@ -113,6 +114,38 @@ mod tests {
 
     fn is_stalled(talk: Talk) -> bool {
         talk.found().iter().any(|(id, _)| *id == "replication-stalled")
+    }
+
+    #[test]
+    fn a_write_waits_only_once_the_broker_has_it() {
+        // Two clients give up their writes after 4 s.
+        let is_stalled_after = |fate: fn(&mut Talk, u16)| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 2, 3], &[1, 2, 3], &[]);
+            is_stalled(talk.repeat(2, 0, |talk, number| {
+                let port = 50010 + number;
+                talk.produce(port, 1, 0);
+                talk.send_records(port, &[]);
+                fate(talk, port);
+                for _ in 0..8 {
+                    talk.wait(500);
+                    talk.ping(50002);
+                }
+                talk.reset(port, true);
+            }))
+        };
+        assert!(is_stalled_after(|talk, port| talk.acknowledge(port, false, 512)));
+        assert!(is_stalled_after(|_, _| {}), "the capture can have only the segments with data");
+        assert!(is_stalled_after(|talk, port| {
+            talk.acknowledge(port, false, 512);
+            talk.send_records(port, &[]);
+            talk.acknowledge_all_but(port, 20);
+        }));
+        assert!(!is_stalled_after(|talk, port| talk.acknowledge_all_but(port, 20)));
+        assert!(!is_stalled_after(|talk, port| {
+            talk.wait(200);
+            talk.send_again(port, true, 20);
+        }));
     }
 
     #[test]

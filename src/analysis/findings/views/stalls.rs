@@ -72,6 +72,10 @@ impl Stalls {
 
     pub fn completed(&mut self, exchange: &Exchange, turn: &Turn) {
         let Some((delay, times)) = turn.delay.zip(turn.times) else { return };
+        // A request waits at the broker only once the broker has it.
+        if exchange.is_request_undelivered {
+            return;
+        }
         let produce = if let Details::Produce(produce) = &exchange.details { Some(produce) } else { None };
         let needs_followers =
             produce.map_or(exchange.writes_internal_topic(), |produce| produce.acks != Some(1));
