@@ -234,7 +234,7 @@ pub struct Closed<'e> {
     /// Whether any of its messages matched the filter.
     pub is_selected: bool,
     /// The segments of the client and of the broker. Empty unless segments were added.
-    pub flows: [SegmentCounts; 2],
+    pub flows: &'e [SegmentCounts; 2],
     /// The time from the last SYN to the ACK of the client. Without a handshake, an upper bound.
     pub round_trip: Option<Duration>,
     /// The version of TLS and the cipher suite, if a handshake was captured.

@@ -4,6 +4,7 @@ use super::Closing;
 use super::loss_episodes::LossEpisodes;
 use super::round_trip::{RoundTrip, Stopwatch, leg};
 use super::wakeup::{Wakeup, WakeupWatch};
+use crate::analysis::intervals::Bursts;
 use crate::analysis::keys::ClientKey;
 use crate::capture::tcp::{Classified, Classifier, Flow, SegmentKind, SendState, SeqNumber};
 use crate::capture::{Duration, Endpoint, EndpointPair, Period, Segment, Time};
@@ -44,7 +45,7 @@ impl SlowAck {
 }
 
 /// The segments of one side of a connection.
-#[derive(Clone, Copy, Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct SegmentCounts {
     /// The size of its stream, including what was not captured.
     pub bytes: u64,
@@ -65,6 +66,8 @@ pub struct SegmentCounts {
     pub retransmissions: Occurrences,
     /// Those of them in episodes of loss, which have at least ten, and one in 100 segments.
     pub lost: Occurrences,
+    /// The times of these retransmissions, and of those after the last episode.
+    pub losses: Bursts,
     /// Whether the capture has acknowledgments of its data. Otherwise each retransmission can be spurious.
     pub has_acknowledgments: bool,
     /// Retransmissions of data that had arrived, as the receiver says by a D-SACK (RFC 2883).
@@ -92,6 +95,7 @@ impl SegmentCounts {
         self.trailing_retransmissions = 0;
         self.retransmissions = Occurrences::default();
         self.lost = Occurrences::default();
+        self.losses = Bursts::default();
     }
 }
 
@@ -214,7 +218,7 @@ struct Rare {
     episodes: [LossEpisodes; 2],
 }
 
-const RARE_MEMORY: usize = size_of::<Rare>() + Classifier::DISORDER_MEMORY;
+const RARE_MEMORY: usize = size_of::<Rare>() + Classifier::DISORDER_MEMORY + Bursts::MEMORY;
 
 impl Pair {
     /// Adds what a segment says about the data of the other direction, which was in the state `before`.
@@ -458,10 +462,12 @@ impl Flows {
             return false;
         };
         let state = &tcp.senders[flow];
-        let is_retransmitted = rare.as_ref().is_some_and(|rare| rare.flows[flow].trailing_retransmissions > 0);
+        let is_retransmitted =
+            rare.as_ref().is_some_and(|rare| rare.flows[flow].trailing_retransmissions > 0);
         // Some captures have only the segments with data.
         let has_bare_acknowledgments = !has_invented_acks
-            && (state.is_partly_acknowledged() || senders.iter().any(|sender| sender.has_bare_acknowledgment));
+            && (state.is_partly_acknowledged()
+                || senders.iter().any(|sender| sender.has_bare_acknowledgment));
         state.acknowledged < Some(end) && (is_retransmitted || has_bare_acknowledgments)
     }
 
@@ -501,7 +507,8 @@ impl Flows {
                 has_network_reset: senders[flow].has_network_reset,
                 has_acknowledgments: acknowledged.is_some(),
                 lost: rare.as_ref().map(|rare| rare.episodes[flow].lost()).unwrap_or_default(),
-                ..rare.as_ref().map_or_else(SegmentCounts::default, |rare| rare.flows[flow])
+                losses: rare.as_ref().map(|rare| rare.episodes[flow].bursts.clone()).unwrap_or_default(),
+                ..rare.as_ref().map_or_else(SegmentCounts::default, |rare| rare.flows[flow].clone())
             }
         };
         let mut counts = [first, !first].map(counts);

@@ -5,9 +5,11 @@
 //! |---|---|---|
 //! | [`OffsetRanges`] | offsets | The lowest ones are only counted. |
 //! | [`Periods`] | the times at which something happened | The shortest pause is closed. |
+//! | [`Bursts`] | the same, with how much happened | The shortest pause is closed. |
 //! | [`Gaps`] | the times that a capture lacks | The shorter half of the spaces is closed. |
 //! | [`Samples`] | an offset over time | Every second point is dropped. |
 
+mod bursts;
 mod gaps;
 mod offset_ranges;
 mod periods;
@@ -15,6 +17,7 @@ mod samples;
 
 use std::ops::Range;
 
+pub(super) use bursts::{Burst, Bursts};
 pub(super) use gaps::Gaps;
 pub use offset_ranges::OffsetRanges;
 pub(super) use offset_ranges::length;

@@ -224,7 +224,7 @@ impl Ended {
             legs,
             is_selected,
             is_skipped,
-            flows,
+            ref flows,
             round_trip,
             tls,
             ref greeting,

@@ -1,11 +1,11 @@
 //! A period only selects findings. It makes none, changes none, and keeps each finding that begins or ends in it.
 
 use fastrand::Rng;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::recording::{Recording, file};
 use super::{Verdicts, Violation};
-use crate::common::conversation::{Conversation, produce, produced};
+use crate::common::conversation::{Conversation, frame, produce, produced};
 use crate::common::program::{Run, kdissect};
 use crate::common::{samples, seed};
 use crate::writing::production::make_capture::mixed;
@@ -151,6 +151,104 @@ fn a_wait_lasts_from_its_request_to_its_end() {
     for filter in ["--to 8s", "--from 21s", "--from 13s --to 14s --api Fetch"] {
         assert_eq!(ids(&capture, filter), [""; 0], "{filter}");
     }
+}
+
+/// The first and the last time of a finding, in whole seconds from the start of a [`Conversation`].
+fn seconds(capture: &[u8], id: &str) -> [i64; 2] {
+    let all = findings(capture, &[]);
+    let finding = all.iter().find(|finding| finding["id"] == id).unwrap();
+    ["firstTime", "lastTime"].map(|key| {
+        let time = finding[key].as_str().unwrap();
+        let number = |at: usize| time[at..at + 2].parse::<i64>().unwrap();
+        // A conversation begins at 22:13:20.
+        (number(14) - 13) * 60 + number(17) - 20
+    })
+}
+
+#[test]
+fn a_stray_delay_is_no_part_of_a_long_wait() {
+    for (stray, long) in [(300, 8000), (2100, 8000), (300, 2500)] {
+        let capture = writes(|id| match id {
+            2 | 30 => (stray, 0),
+            15 => (long, 0),
+            _ => (0, 0),
+        });
+        assert_eq!(ids(&capture, "--to 10s"), [""; 0], "{stray} {long}");
+        assert_eq!(ids(&capture, "--from 28s"), [""; 0], "{stray} {long}");
+        assert_eq!(ids(&capture, "--from 10s --to 28s"), ["slow-responses"], "{stray} {long}");
+        assert_eq!(seconds(&capture, "slow-responses"), [15 + (stray + long) / 1000; 2]);
+    }
+}
+
+#[test]
+fn small_delays_that_add_up_count_throughout() {
+    let capture = writes(|id| (if id % 3 == 0 { 500 } else { 0 }, 0));
+    for filter in ["--to 2s", "--from 20s --to 25s", "--from 44s"] {
+        assert_eq!(ids(&capture, filter), ["slow-responses"], "{filter}");
+    }
+}
+
+#[test]
+fn a_late_retransmission_is_no_part_of_a_packet_loss() {
+    let mut talk = Conversation::default();
+    talk.connect(40_000);
+    for id in 0..60 {
+        talk.send(40_000, &produce(id, -1, &["v"]));
+        if (10..25).contains(&id) || id == 50 {
+            let mut copy = talk.packets.last().unwrap().clone();
+            copy.time += 200_000_000;
+            talk.packets.push(copy);
+            talk.now += 200;
+        }
+        talk.answer(40_000, &produced(id, &[0]));
+        talk.now = i64::from(id + 1) * 1000 + 10;
+    }
+    let capture = talk.file();
+    assert_eq!(ids(&capture, "--from 15s --to 16s"), ["packet-loss"]);
+    assert_eq!(ids(&capture, "--from 30s"), [""; 0]);
+    assert_eq!(seconds(&capture, "packet-loss"), [10, 24]);
+}
+
+#[test]
+fn a_loss_begins_with_its_first_lost_write() {
+    // The broker acknowledges one offset per second. After a restart, it goes on at 20.
+    let mut talk = Conversation::default();
+    let write = |talk: &mut Conversation, port, id, offset: i32| {
+        talk.send(port, &produce(id, -1, &[&id.to_string()]));
+        let topics = json!([{"name": "orders", "partitionResponses": [{"index": 0, "baseOffset": offset}]}]);
+        talk.answer(port, &frame("response", "Produce", id, json!({"responses": topics})));
+        talk.now += 998;
+    };
+    talk.connect(40_000);
+    (0..100).for_each(|id| write(&mut talk, 40_000, id, id));
+    talk.close(40_000);
+    talk.connect(40_001);
+    (100..110).for_each(|id| write(&mut talk, 40_001, id, id - 80));
+    let capture = talk.file();
+    assert_eq!(seconds(&capture, "log-truncated"), [20, 100]);
+    assert_eq!(ids(&capture, "--from 30s --to 40s"), ["log-truncated"]);
+    for filter in ["--to 19s", "--from 102s"] {
+        assert_eq!(ids(&capture, filter), [""; 0], "{filter}");
+    }
+}
+
+#[test]
+fn each_episode_has_its_own_severity() {
+    // The list of brokers is empty while the cluster starts, and again from 20 s to the end.
+    let mut talk = Conversation::default();
+    for second in 0..25 {
+        let broker = json!({"nodeId": 1, "host": "10.0.0.2", "port": 9092});
+        let brokers = if (2..20).contains(&second) { json!([broker]) } else { json!([]) };
+        talk.exchange((40_000, "kiln"), ("Metadata", 9), json!({}), json!({"brokers": brokers}));
+        talk.now += 998;
+    }
+    let severities = |filter: [&str; 2]| {
+        let mut found = findings(&talk.file(), &filter);
+        found.retain(|finding| finding["id"] == "no-brokers");
+        Vec::from_iter(found.iter().map(|finding| finding["severity"].clone()))
+    };
+    assert_eq!(severities(["--to", "10s"]), ["info"]);
+    assert_eq!(severities(["--from", "10s"]), ["error"]);
 }
 
 #[test]

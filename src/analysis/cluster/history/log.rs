@@ -9,10 +9,11 @@ use std::ops::Range;
 use super::leaders::Leaders;
 use super::retries::{Novelty, Sequences};
 use super::truncation::{Cut, Server, Sign, Truncation, note_client};
+use super::write_times::WriteTimes;
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::{Details, Exchange, Fetched, Produced, Stamp, batches};
 use crate::analysis::intervals::OffsetRanges;
-use crate::capture::Endpoint;
+use crate::capture::{Endpoint, Period, Time};
 use crate::support::budget::Account;
 
 /// The numbers of stints, writers and epochs that are kept. A truncation takes the latest records. If it
@@ -63,6 +64,7 @@ struct Stint {
     /// The epoch as far as it was known. Producers do not learn of a new one while the leader stays.
     epoch: Option<i32>,
     acknowledged: OffsetRanges,
+    times: WriteTimes,
     /// The first offset at which it certainly appended a batch, and the end of the last one with acks=all.
     start: Option<i64>,
     replicated_end: i64,
@@ -149,6 +151,13 @@ impl Witness<'_> {
 }
 
 impl Stint {
+    /// The times of its first and its last write from an offset on.
+    fn writes_from(&self, offset: i64) -> Option<[Option<Time>; 2]> {
+        let listed = self.acknowledged.within(offset..i64::MAX).next()?.start;
+        let first = if self.acknowledged.may_have_unlisted_from(offset) { offset } else { listed };
+        Some([self.times.at(first), self.times.at(i64::MAX)])
+    }
+
     fn add_writer(&mut self, client: ClientKey, mut end: i64) {
         if let Some(index) = self.writers.iter().position(|writer| writer.client == client) {
             end = end.max(self.writers.remove(index).end);
@@ -181,7 +190,10 @@ impl Log {
     /// Charges what the lists have grown by. Without room for them, only the known truncations are kept.
     pub fn settle(&mut self, account: &mut Account) {
         let stints = self.stints.iter().map(|stint| {
-            size_of::<Stint>() + size_of_val(stint.acknowledged.ranges()) + size_of_val(&stint.writers[..])
+            size_of::<Stint>()
+                + size_of_val(stint.acknowledged.ranges())
+                + size_of_val(&stint.writers[..])
+                + stint.times.memory()
         });
         let epochs =
             self.epochs.iter().map(|span| size_of::<EpochSpan>() + size_of_val(span.delivered.ranges()));
@@ -268,6 +280,7 @@ impl Log {
             self.was_missing = false;
         }
         stint.acknowledged.insert(offsets.clone());
+        stint.times.add(base, exchange.request.time);
         // A write that is decoded late must not hide that higher offsets were acknowledged after it.
         if write.end > stint.last.end || stint.last.stamp.is_before(write.stamp) {
             stint.last = write;
@@ -356,6 +369,7 @@ impl Log {
             server: witness.server(),
             epoch: if witness.leads(leaders) { leaders.highest_epoch } else { None },
             acknowledged: OffsetRanges::EMPTY,
+            times: WriteTimes::default(),
             start: None,
             replicated_end: 0,
             writers: Vec::new(),
@@ -617,6 +631,7 @@ impl Log {
             end: offset,
             acknowledged: OffsetRanges::EMPTY,
             delivered: OffsetRanges::EMPTY,
+            writes: None,
             has_uncounted: self.forgotten_end > Some(offset),
             was_committed: false,
             had_acks_all: false,
@@ -642,6 +657,9 @@ impl Log {
             lost.had_acks_all |= stint.replicated_end > offset;
             lost.include(stint.acknowledged.end().unwrap_or(offset), stint.last.stamp, stint.server);
             lost.has_uncounted |= stint.acknowledged.may_have_unlisted_from(offset);
+            for time in stint.writes_from(offset).into_iter().flatten() {
+                Period::extend(&mut lost.writes, time);
+            }
             lost.acknowledged.take_from(&mut stint.acknowledged, offset);
             for writer in stint.writers.iter().filter(|writer| writer.end > offset) {
                 note_client(&mut lost.producers, writer.client);

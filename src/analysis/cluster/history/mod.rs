@@ -13,6 +13,7 @@ mod retries;
 #[cfg(test)]
 mod tests;
 mod truncation;
+mod write_times;
 
 use std::ops::Range;
 

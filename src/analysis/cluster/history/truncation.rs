@@ -18,7 +18,7 @@ use std::ops::Range;
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::Stamp;
 use crate::analysis::intervals::OffsetRanges;
-use crate::capture::Endpoint;
+use crate::capture::{Endpoint, Period};
 
 /// The number of clients that a truncation names.
 const CLIENTS: usize = 8;
@@ -32,6 +32,8 @@ pub struct Truncation {
     /// The lost offsets that were acknowledged to producers, and those that consumers had got.
     pub acknowledged: OffsetRanges,
     pub delivered: OffsetRanges,
+    /// The times of the first and the last lost write. After many writes, the first is an estimate.
+    pub writes: Option<Period>,
     /// Whether acknowledgments or deliveries that are too old to be kept can be lost too.
     pub has_uncounted: bool,
     /// Whether any of them was below the high watermark, which only rises when the whole ISR has a record.
@@ -112,6 +114,7 @@ impl Truncation {
         self.end = self.end.max(other.end);
         self.acknowledged.take_from(&mut other.acknowledged, i64::MIN);
         self.delivered.take_from(&mut other.delivered, i64::MIN);
+        self.writes = self.writes.into_iter().chain(other.writes).reduce(Period::hull);
         self.has_uncounted |= other.has_uncounted;
         self.was_committed |= other.was_committed;
         self.had_acks_all |= other.had_acks_all;

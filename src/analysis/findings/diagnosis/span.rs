@@ -24,6 +24,8 @@ pub struct Span {
     end: Option<Time>,
     /// The last time at which the capture shows a condition, if that is later than what has proven it.
     confirmed: Option<Time>,
+    /// The time in which it did harm that showed only later.
+    harm: Option<Period>,
     is_standing: bool,
     is_configured: bool,
     /// The time before which a standing finding is known not to have been in effect.
@@ -85,9 +87,25 @@ impl Finding {
         self
     }
 
-    /// Extends its times to the last confirmation, once its cause is known.
-    pub(in crate::analysis) fn add_confirmation(&mut self) {
+    /// States a period in which it did harm that showed only later, such as that of lost writes. That is among its
+    /// times, but is of no use for finding causes.
+    pub(crate) fn harmed(&mut self, period: Option<Period>) -> &mut Finding {
+        let Some(period) = period else { return self };
+        self.span.harm = Some(self.span.harm.map_or(period, |known| known.hull(period)));
+        self.lasted(period.start, period.end)
+    }
+
+    /// Extends its times to all that a period selects it by, once its cause is known.
+    pub(in crate::analysis) fn complete_times(&mut self) {
         self.evidence.extend_to(self.span.confirmed);
+        self.evidence.extend_over(self.span.harm);
+        let Some(described) = self.evidence.times else { return };
+        let mut others = self.evidence.stretches();
+        others.retain(|stretch| !stretch.overlaps(described));
+        if !others.is_empty() {
+            self.evidence.extend_over(others);
+            self.and("It also happened in other episodes, which are not counted.");
+        }
     }
 
     /// States a time throughout which clients waited or suffered from it, whatever the times of its messages.
@@ -100,9 +118,19 @@ impl Finding {
         self
     }
 
-    /// States the times of other episodes, if it describes only the worst. A period that has one of them selects it.
+    /// States the times of other episodes, if it describes only the worst. Each must be the same finding by itself, since
+    /// a period that has one of them selects it.
     pub(crate) fn recurred(&mut self, episodes: impl IntoIterator<Item = Evidence>) -> &mut Finding {
         self.evidence.recurred(episodes);
+        self
+    }
+
+    /// States the episodes that are this finding by themselves. Stray occurrences outside of them can still have the
+    /// same cause or consequences, but are not among its times.
+    pub(crate) fn only_in(&mut self, episodes: &[Period]) -> &mut Finding {
+        self.may_begin_at(self.evidence.first());
+        self.lasts_until(self.evidence.last());
+        self.evidence.narrow_to(episodes);
         self
     }
 

@@ -108,6 +108,26 @@ impl Evidence {
         Period::extend(&mut self.times, time);
     }
 
+    /// Includes periods without counting them.
+    pub(in crate::analysis) fn extend_over(&mut self, periods: impl IntoIterator<Item = Period>) {
+        self.times = self.times.into_iter().chain(periods).reduce(Period::hull);
+    }
+
+    /// Leaves out the times outside of some episodes, unless none would remain. The count stays.
+    pub(in crate::analysis) fn narrow_to(&mut self, episodes: &[Period]) {
+        let mut kept = Vec::new();
+        for stretch in self.stretches() {
+            let touched = episodes.iter().filter(|episode| episode.overlaps(stretch));
+            kept.extend(touched.map(|episode| episode.intersection(stretch)));
+        }
+        if let Some((times, hull)) = self.times.zip(kept.iter().copied().reduce(Period::hull))
+            && times.overlaps(hull)
+        {
+            self.times = Some(times.intersection(hull));
+            self.occurrences = Some(periods_of(kept));
+        }
+    }
+
     /// Adds the evidence of a later time.
     pub(in crate::analysis) fn merge(&mut self, later: &Evidence) {
         if self.times.is_none() {
@@ -118,7 +138,7 @@ impl Evidence {
         self.count += later.count;
         self.matches_content |= later.matches_content;
         later.messages.iter().for_each(|number| self.cite(*number));
-        self.times = self.times.into_iter().chain(later.times).reduce(Period::hull);
+        self.extend_over(later.times);
     }
 
     pub(in crate::analysis) fn first(&self) -> Option<Time> {

@@ -264,9 +264,9 @@ impl Finding {
         }
     }
 
-    /// Writes the detail and the last time, once nothing more is added.
+    /// Writes the detail and the times, once nothing more is added.
     pub(in crate::analysis) fn complete(&mut self) {
-        self.add_confirmation();
+        self.complete_times();
         self.detail = self.observations.join(" ");
         if let Some(cause) = &self.likely_cause {
             self.detail.push_str(" Likely cause: ");

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::prelude::*;
 use crate::analysis::cluster::ClusterKey;
+use crate::analysis::findings::tools::episode_log::EpisodeLog;
 use crate::analysis::findings::views::failures::{Failure, Meaning};
 
 pub(super) static KIND: Kind = Kind {
@@ -56,7 +57,7 @@ const OF_A_MOVE: [i16; 12] = [
     UNKNOWN_TOPIC_ID,
 ];
 
-pub(super) struct State(Rows<(ClientKey, ClusterKey), Episodes<Burst>, 512>);
+pub(super) struct State(EpisodeLog<(ClientKey, ClusterKey), Burst>);
 
 #[derive(Default)]
 struct Burst {
@@ -66,7 +67,8 @@ struct Burst {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        // Errors of a single kind have no first cause.
+        State(EpisodeLog::keeping(budget, |burst: &Episode<Burst>| burst.facts.counts.len() > 1))
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
@@ -75,26 +77,20 @@ impl Observer for State {
                 && !NORMAL.contains(&error.code)
                 && !Meaning::is_answer(exchange, error)
         });
-        if let Some(error) = error
-            && let Some(bursts) = self.0.at((exchange.client, exchange.cluster))
-        {
+        let Some(error) = error else { return };
+        self.0.update((exchange.client, exchange.cluster), |bursts| {
             let codes = bursts.add(exchange.last(), &BURST);
             codes.first.get_or_insert(error.code);
             if codes.counts.len() < KINDS || codes.counts.contains_key(&error.code) {
                 *codes.counts.entry(error.code).or_default() += 1;
             }
-        }
+        });
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for ((client, cluster), bursts) in state.0.iter() {
-        // Errors of a single kind have no first cause.
-        let mixed =
-            bursts.ongoing().into_iter().chain(bursts.ended()).find(|burst| burst.facts.counts.len() > 1);
-        let Some((burst, first)) = mixed.and_then(|burst| Some((burst, burst.facts.first?))) else {
-            continue;
-        };
+    for ((client, cluster), burst) in state.0.iter() {
+        let Some(first) = burst.facts.first else { continue };
         let mut codes: Vec<(i16, u64)> =
             burst.facts.counts.iter().map(|(code, count)| (*code, *count)).collect();
         codes.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
@@ -111,7 +107,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let total = burst.evidence.count;
         report
             .add(&KIND, client, &burst.evidence, format!("Received {total} error responses: {codes}."))
-            .recurred(bursts.total())
+            .episode(cluster, total as i64)
             .and(format!("The first error was {}.", error_text(first)))
             .in_brief(format!("Burst of {total} error responses"))
             .with_figure(total)

@@ -235,6 +235,7 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Los
     explain(finding, reason, first, &place);
     for Loss { partition, truncation, .. } in losses {
         finding
+            .harmed(truncation.writes)
             .may_begin_at(truncation.before.time)
             .involves([
                 Key::Partition(*partition),

@@ -1,6 +1,7 @@
 //! Metadata lists no brokers.
 
 use super::prelude::*;
+use crate::analysis::findings::tools::episode_log::EpisodeLog;
 
 pub(super) static KIND: Kind = Kind {
     id: "no-brokers",
@@ -33,19 +34,17 @@ const EMPTY: Threshold = Threshold::times(1);
 const STARTUP: Duration = Duration::from_secs(10);
 
 /// The episodes of each client, with the broker that answered last.
-pub(super) struct State(Rows<(ClientKey, ClusterKey), Episodes<Option<Endpoint>>>);
+pub(super) struct State(EpisodeLog<(ClientKey, ClusterKey), Option<Endpoint>>);
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State(EpisodeLog::new(budget))
     }
 
     fn advertised(&mut self, exchange: &Exchange, metadata: &Metadata) {
         let key = (exchange.client, exchange.cluster);
         if !metadata.brokers.is_empty() {
-            if let Some(episodes) = self.0.get_mut(key) {
-                episodes.healthy(exchange.last().time, 1);
-            }
+            self.0.end(key, End::Recovered(exchange.last().time));
         // An error of the whole response explains its empty list.
         } else if exchange.api == METADATA && exchange.errors.iter().all(|error| error.topic.is_some()) {
             self.0.update(key, |episodes| *episodes.add(exchange.last(), &EMPTY) = Some(exchange.broker));
@@ -54,15 +53,13 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for ((client, _), episodes) in state.0.iter() {
-        let Some(episode @ Episode { evidence, facts: Some(broker), .. }) = episodes.worst() else {
-            continue;
-        };
+    for ((client, _), episode) in state.0.iter() {
+        let Episode { evidence, facts: Some(broker), .. } = episode else { continue };
         let is_final =
             !episode.has_recovered() && report.cluster.coverage().is_complete_since(client, evidence.last());
         let finding = report
             .add(&KIND, client, evidence, format!("Metadata from {broker} listed no brokers."))
-            .recurred(episodes.total())
+            .episode(episode.has_recovered(), evidence.duration().as_nanos())
             .involves([Key::Broker(*broker)])
             .fact("broker", broker.to_string())
             .rate(Warning, !is_final || evidence.count == 1)

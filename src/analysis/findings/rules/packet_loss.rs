@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use super::prelude::*;
 use crate::analysis::events::{Occurrences, SegmentCounts};
 use crate::analysis::findings::Finding;
+use crate::analysis::intervals::Bursts;
 use crate::capture::{Crossing, PointsNote, Side};
 
 pub(super) static KIND: Kind = Kind {
@@ -60,6 +61,8 @@ pub(super) fn collect(
 
 pub(super) struct State {
     lost: Segments,
+    /// The times of the retransmissions.
+    bursts: Rows<(Route, Side), Bursts, { Bursts::MEMORY }>,
     /// The sums over all connections. Loss slows down a quiet connection so much that it has few retransmissions.
     totals: Rows<(Route, Side), Total, 0>,
     /// The number of retransmissions that can all be spurious.
@@ -108,6 +111,7 @@ impl Observer for State {
     fn new(budget: &Budget) -> State {
         State {
             lost: Rows::new(budget),
+            bursts: Rows::new(budget),
             totals: Rows::new(budget),
             unconfirmed: 0,
             is_compared: false,
@@ -140,6 +144,8 @@ impl Observer for State {
             self.totals.update((route(closed), side), |total| total.add(flow));
             if !flow.has_acknowledgments {
                 self.unconfirmed += flow.lost.count;
+            } else if flow.retransmissions.count >= RECURRING {
+                self.bursts.update((route(closed), side), |bursts| bursts.merge(&flow.losses));
             }
             if self.is_compared {
                 self.routes.at_or(hosts(route(closed), side), || (route(closed), side));
@@ -163,6 +169,9 @@ fn report_retransmissions(state: &State, report: &mut Report<'_>) {
     for ((route, side), evidence) in state.losses() {
         let detail = format!("The {side} retransmitted {}.", counted(evidence.count, "TCP segment"));
         let finding = report.add(&KIND, route, evidence, detail);
+        if let Some(bursts) = state.bursts.get((route, side)) {
+            finding.only_in(&bursts.sufficient(|burst| burst.total.unsigned_abs() >= MIN_LOST));
+        }
         describe(finding, route, side, state.crossings.get(hosts(route, side)));
     }
 }

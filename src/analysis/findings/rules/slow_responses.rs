@@ -9,7 +9,7 @@ use crate::analysis::findings::Finding;
 use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
 use crate::analysis::findings::views::outages::may_be_one_broker;
 use crate::analysis::findings::views::stalls::{SLOW, STALLED};
-use crate::analysis::intervals::Periods;
+use crate::analysis::intervals::{Burst, Bursts, Periods};
 use crate::analysis::waits::Wait;
 
 pub(super) static KIND: Kind = Kind {
@@ -81,6 +81,8 @@ struct Delays {
     /// The cluster, if the requests wait for the replicas of an internal topic.
     internal: Option<ClusterKey>,
     total: Duration,
+    /// The delays over time, with the waits of clients as their peaks. In nanoseconds.
+    bursts: Bursts,
     longest: Duration,
     /// The longest wait of a client, including its time behind earlier requests.
     longest_wait: Duration,
@@ -160,6 +162,7 @@ impl State {
             self.late.update(key, |episodes| {
                 if let Some(delays) = episodes.current_facts() {
                     delays.longest_wait = delays.longest_wait.max(wait.excess);
+                    delays.bursts.add(Burst::new(wait.period, 0, wait.excess.as_nanos()));
                 }
             });
         }
@@ -249,7 +252,13 @@ impl Observer for State {
             }
             delays.total += delay;
             delays.has_response |= exchange.response.is_some();
-            delays.longest_wait = delays.longest_wait.max(turn.wait.map_or(waiting, |wait| wait.excess));
+            let wait = turn.wait.map_or(waiting, |wait| wait.excess);
+            delays.longest_wait = delays.longest_wait.max(wait);
+            let period = Period::new(
+                exchange.request.time.unwrap_or(due),
+                exchange.last().time.map_or(end, |last| last.max(end)),
+            );
+            delays.bursts.add(Burst::new(period, delay.as_nanos(), wait.max(delay).as_nanos()));
             delays.prompt_meanwhile = delays.prompt_so_far;
             delays.has_unreplicated |= !is_replicated;
             delays.is_transactional |= exchange.transactional_id.is_some();
@@ -308,8 +317,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let period = Period::covering(delays.start, evidence.last());
         let is_for_followers = report.replication.has_waited(broker, period, cluster);
         let is_handover = report.is_brief_handover(evidence, longest);
+        let is_minor = delays.total < SERIOUS && wait < STALLED;
+        let (total, peak) = if is_minor { (NOTABLE, VERY_SLOW) } else { (SERIOUS, STALLED) };
+        let is_enough = |burst: &Burst| burst.total >= total.as_nanos() || burst.peak >= peak.as_nanos();
         let finding = report
             .add(&KIND, broker, evidence, detail)
+            .only_in(&delays.bursts.sufficient(is_enough))
             .involves(
                 clients.flat_map(|client| [Key::Client(client), Key::Host(cluster.client(client).address)]),
             )
@@ -317,7 +330,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .may_begin_at(delays.start)
             .may_begin_at(delays.onset)
             .episode(api, delays.total.as_nanos())
-            .rate(Info, delays.total < SERIOUS && wait < STALLED);
+            .rate(Info, is_minor);
         finding
             .in_brief(if delays.is_pending {
                 format!("{name} requests unanswered for up to {wait}")

@@ -1,6 +1,7 @@
 //! Transactions aborted often.
 
 use super::prelude::*;
+use crate::analysis::findings::tools::episode_log::EpisodeLog;
 
 pub(super) static KIND: Kind = Kind {
     id: "transactions-aborted",
@@ -27,11 +28,11 @@ pub(super) static KIND: Kind = Kind {
 const ABORTED: Threshold = Threshold::times(5).percent(20);
 
 /// The facts of an episode are its producer.
-pub(super) struct State(Rows<TransactionKey, Episodes<ClientKey>, 320>);
+pub(super) struct State(EpisodeLog<TransactionKey, ClientKey>);
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State(EpisodeLog::new(budget))
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
@@ -43,18 +44,15 @@ impl Observer for State {
                 if exchange.succeeded() {
                     self.0.update(id, |aborts| *aborts.add(exchange.request, &ABORTED) = exchange.client);
                 }
-            } else if exchange.errors.is_empty()
-                && let Some(aborts) = self.0.get_mut(id)
-            {
-                aborts.healthy(exchange.request.time, 1);
+            } else if exchange.errors.is_empty() && self.0.current(id).is_some() {
+                self.0.update(id, |aborts| aborts.healthy(exchange.request.time, 1));
             }
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (id, episodes) in state.0.iter() {
-        let Some(episode) = episodes.worst() else { continue };
+    for (id, episode) in state.0.iter() {
         let Episode { evidence: aborted, others: committed, facts: client, .. } = episode;
         let is_complete =
             report.cluster.coverage().has_all_messages(*client, aborted.first(), aborted.last());
@@ -74,7 +72,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let detail = format!("Aborted {} of {total} transactions.", aborted.count);
         let finding = report
             .add(&KIND, id, aborted, detail)
-            .recurred(episodes.total())
+            .episode((), aborted.count as i64)
             .involves([Key::Client(*client)]);
         finding.in_brief(format!("{} of {total} transactions aborted", aborted.count));
         match error {
