@@ -176,7 +176,7 @@ fn a_stray_delay_is_no_part_of_a_long_wait() {
         assert_eq!(ids(&capture, "--to 10s"), [""; 0], "{stray} {long}");
         assert_eq!(ids(&capture, "--from 28s"), [""; 0], "{stray} {long}");
         assert_eq!(ids(&capture, "--from 10s --to 28s"), ["slow-responses"], "{stray} {long}");
-        assert_eq!(seconds(&capture, "slow-responses"), [15 + (stray + long) / 1000; 2]);
+        assert_eq!(seconds(&capture, "slow-responses"), [15 + stray / 1000, 15 + (stray + long) / 1000]);
     }
 }
 
