@@ -18,7 +18,7 @@ use crate::inspect::matching::repair::{Asked, Suspect, is_flawed};
 use crate::inspect::partitions::asked_values;
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::schema::Direction;
-use crate::protocol::tree::{Severity, Tree};
+use crate::protocol::tree::Tree;
 
 /// The data kept about a request until its response arrives.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
@@ -238,6 +238,16 @@ impl Message<'_> {
         )
     }
 
+    /// Whether all of it was sent, captured and kept.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.missing + self.not_kept == 0 && !self.lacks_end()
+    }
+
+    /// Whether statistics count it as an error of its sender. What the capture lacks is nobody's error.
+    pub(crate) fn counts_as_malformed(&self) -> bool {
+        self.is_complete() && self.is_malformed()
+    }
+
     /// Whether all of it was captured, kept and decoded, so that what its tree lacks was not sent.
     pub(crate) fn is_intact(&self) -> bool {
         self.missing + self.not_kept == 0 && self.tree.is_sound()
@@ -293,8 +303,6 @@ impl Message<'_> {
     }
 
     fn has_fault_before_cut_in(&self, tree: &Tree) -> bool {
-        let first = tree.diagnostics.iter().find(|found| found.severity() == Severity::Malformed);
-        matches!(self.identity, Identity::Request | Identity::Response(_))
-            && first.is_some_and(|found| found.kind.is_independent_of_cut())
+        matches!(self.identity, Identity::Request | Identity::Response(_)) && tree.has_fault_before_cut()
     }
 }

@@ -359,10 +359,7 @@ impl<'c> Events<'c> {
         if is_sasl && let Some(name) = self.add_token(message) {
             self.backlog.push(Step::Principal { client, name, is_user: true }, emit);
         }
-        let is_complete = message.missing == 0
-            && message.not_kept == 0
-            && message.interrupted_by.is_none()
-            && !message.is_unfinished;
+        let is_complete = message.is_complete();
         let error = refusals::first_code(self.scanner.catalogue, message, names, &self.topics);
         // In truncated messages, everything that can be secret is hidden.
         let is_sensitive = message.tree.root_layout().is_some_and(|layout| layout.is_sensitive);
@@ -379,7 +376,7 @@ impl<'c> Events<'c> {
             matches_filter: matches_filter && is_selected,
             matches_content,
             is_whole: is_complete && scan::is_reliable(message),
-            has_error: error.is_some() || is_complete && message.is_malformed(),
+            has_error: error.is_some() || message.counts_as_malformed(),
             has_secrets: exposure != Exposure::None,
             exposes_secret: exposure == Exposure::Certain,
         };

@@ -547,6 +547,12 @@ impl Tree {
         self.severity() != Some(Severity::Malformed)
     }
 
+    /// Whether its first fault is one that no missing end of its frame can cause.
+    pub(crate) fn has_fault_before_cut(&self) -> bool {
+        let first = self.diagnostics.iter().find(|found| found.severity() == Severity::Malformed);
+        first.is_some_and(|found| found.kind.is_independent_of_cut())
+    }
+
     /// Whether its frame has a second size field, after which the header and the body fit.
     pub(crate) fn has_size_twice(&self) -> bool {
         self.diagnostics.iter().any(|found| found.kind == DiagnosticKind::SizeTwice)

@@ -95,6 +95,6 @@ impl ExchangeCounter {
 fn has_error(message: &Message<'_>, row: &Row<'_>, topics: &[String]) -> bool {
     let mut is_wanted =
         |error: &Row<'_>| error.place.is_some_and(|at| at.place.is_among(topics, row.context.names));
-    message.is_malformed()
+    message.counts_as_malformed()
         || message.summary.error.is_some() && row.any_place(Marks::ERROR_CODE, &mut is_wanted)
 }

@@ -93,7 +93,7 @@ impl<'c> PartCounter<'c> {
             }
             self.sums.add(&mut own.all, Addition::of(half.message));
             self.sums.add(
-                if half.message.is_malformed() { &mut own.all } else { &mut own.failed },
+                if half.message.counts_as_malformed() { &mut own.all } else { &mut own.failed },
                 Addition::Error,
             );
         }
