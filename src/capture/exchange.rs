@@ -175,7 +175,7 @@ impl<T: Default> Exchange<T> {
         tree: &mut Tree,
     ) -> (Heading, Identity<T>) {
         let heading = decoder.request(frame, tree);
-        let is_known = heading.header_version.is_some() && tree.is_sound();
+        let is_known = heading.rules_out_token(frame, tree);
         let content = frame.content();
         let is_first_token = self.is_new && payload::is_gssapi_token(content);
         self.is_new = false;

@@ -63,7 +63,7 @@ impl Authentication {
         let agreed = |sender| Token { sender, is_agreed: true };
         match self {
             Authentication::Tokens(sender) => {
-                let is_request = tree.is_sound() && heading.header_version.is_some() && names_client(frame);
+                let is_request = heading.rules_out_token(frame, tree) && names_client(frame);
                 if is_request { None } else { Some(agreed(sender)) }
             }
             _ if tree.is_sound() => None,

@@ -12,6 +12,15 @@ use crate::protocol::layout::{Flags, Kind, NodeType, builtin};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Diagnostic, DiagnosticKind, ReadAs, Tree};
 
+impl Heading {
+    /// Whether a frame that was decoded into `tree` as a request is a valid one as far as its bytes go, and so no
+    /// token. The first four bytes of no mechanism's token are a known API and version.
+    pub(crate) fn rules_out_token(&self, frame: Frame<'_>, tree: &Tree) -> bool {
+        let is_truncated = || frame.size().is_some_and(|size| size as usize > frame.content().len());
+        self.header_version.is_some() && (tree.is_sound() || is_truncated() && !tree.has_fault_before_cut())
+    }
+}
+
 impl Decoder<'_> {
     /// Decodes a token into `tree`, replacing its content.
     pub fn token(&mut self, frame: Frame<'_>, direction: Direction, tree: &mut Tree) -> Heading {
