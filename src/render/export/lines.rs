@@ -116,6 +116,26 @@ fn column(name: &str) -> usize {
     Table::Records.columns(true).take_while(|column| column.name != name).count()
 }
 
+/// Whether the values of a record can be trusted.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Integrity {
+    Sound,
+    /// Its batch has a wrong checksum or is malformed.
+    Damaged,
+    /// The input ends within it.
+    Truncated,
+}
+
+impl Integrity {
+    fn mark(self) -> &'static [u8] {
+        match self {
+            Integrity::Sound => b"",
+            Integrity::Damaged => b" (damaged batch)",
+            Integrity::Truncated => b" (truncated)",
+        }
+    }
+}
+
 /// Writes a line for each record.
 pub struct RecordLines {
     format: RecordFormat,
@@ -268,13 +288,13 @@ impl RecordLines {
     }
 
     /// The line of a record, which is empty if it has none. The default format has cells, and `added` are further ones.
-    /// It also says if the batch `is_damaged`, and has the `assigned_offset` of a written record.
+    /// It also marks a lack of `integrity`, and has the `assigned_offset` of a written record.
     pub(super) fn record(
         &mut self,
         common: &[Cell<'_>],
         own: &[Cell<'_>],
         added: &[u8],
-        is_damaged: bool,
+        integrity: Integrity,
         assigned_offset: Option<i64>,
     ) -> &[u8] {
         let get = |index: usize| {
@@ -286,6 +306,8 @@ impl RecordLines {
         if is_control && !self.is_default {
             return &[];
         }
+        // Such a record is no tombstone, and can lack its key too.
+        let lacks_value = integrity == Integrity::Truncated && value_size == Cell::Null;
         let mut control_name = String::new();
         if is_control && let Cell::Text(name) = get(self.rare_columns.control_type) {
             // A single word, so that the fields of a line stay where they are.
@@ -295,7 +317,10 @@ impl RecordLines {
         for place in 0..self.format.0.len() {
             match self.format.0[place] {
                 Part::Text(' ') if self.is_default => self.line.push(SEPARATOR),
-                Part::Text('\n') if self.is_default && is_damaged => self.line.extend(b" (damaged batch)\n"),
+                Part::Text('\n') if self.is_default => {
+                    self.line.extend(integrity.mark());
+                    self.line.push(b'\n');
+                }
                 Part::Text(letter) => self.line.extend(letter.encode_utf8(&mut [0; 4]).as_bytes()),
                 Part::Byte(byte @ (b'\n' | b'\t')) => self.line.push(byte),
                 Part::Byte(byte) => self.bytes(&[byte]),
@@ -308,6 +333,7 @@ impl RecordLines {
                         if letter == 'k' { (key_size, key_json) } else { (value_size, value_json) };
                     let cell = match (get(index), json) {
                         (Cell::Null, _) if size != Cell::Null => Cell::Text("(hidden)"),
+                        (Cell::Null, _) if lacks_value && self.is_default => Cell::Text("?"),
                         _ if is_control && letter == 's' => Cell::Text("(control record)"),
                         _ if !control_name.is_empty() => Cell::Text(&control_name),
                         (cell, Cell::Null) | (_, cell) => cell,
@@ -347,7 +373,7 @@ mod tests {
                     (Cell::Bytes(value), Cell::Int(value.len() as i64));
             }
             RecordLines::new(Some(format.parse().unwrap()), is_terminal)
-                .record(&cells, &[], &[], false, None)
+                .record(&cells, &[], &[], Integrity::Sound, None)
                 .to_vec()
         };
         assert_eq!(written("%R%s", Some(b"ab"), false), b"\0\0\0\x02ab");

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use super::cell_rows::{CellReceiver, Origin};
 use super::cells::Cell;
-use super::lines::RecordLines;
+use super::lines::{Integrity, RecordLines};
 use super::text::members;
 use crate::query::expression::Order;
 use crate::query::rows::{InputPiece, Table};
@@ -77,9 +77,13 @@ impl<W: Write> CellReceiver for RecordList<W> {
                 lines.start_at(origin.first_timestamp);
                 self.added.clear();
                 added.cells(&mut self.added, row);
-                let is_damaged = row.batch.is_some_and(|batch| batch.is_damaged());
+                let integrity = match row.record {
+                    Some(record) if record.batch.is_damaged() => Integrity::Damaged,
+                    Some(record) if record.is_truncated() => Integrity::Truncated,
+                    _ => Integrity::Sound,
+                };
                 let assigned_offset = row.place.and_then(|place| place.assigned_offset.get());
-                line.extend_from_slice(lines.record(common, own, &self.added, is_damaged, assigned_offset));
+                line.extend_from_slice(lines.record(common, own, &self.added, integrity, assigned_offset));
                 Ok(())
             }
             RecordForm::Json { has_schemas, added } => {

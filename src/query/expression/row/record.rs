@@ -7,7 +7,7 @@ use crate::inspect::values::Datum;
 use crate::protocol::codec::primitive::{parsed, varint};
 use crate::protocol::codec::record::control_key;
 use crate::protocol::decode::records::DecodedRecord;
-use crate::protocol::layout::{Kind, LayoutId, builtin};
+use crate::protocol::layout::{Kind, LayoutId, Node, builtin};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Severity;
 
@@ -145,6 +145,16 @@ impl<'r> Record<'r> {
         }
         let (start, size) = varint(tree.content(index, data)?).ok()?;
         Some((usize::try_from(size).ok()?, start))
+    }
+
+    /// Whether the input ends within it, so that it has fewer bytes than its length says.
+    pub fn is_truncated(&self) -> bool {
+        let DecodedRecord { tree, data, index, batch, .. } = self.decoded;
+        let field = if batch.is_some() { builtin::RECORD_LENGTH } else { builtin::MESSAGE_SIZE };
+        let Some(length) = self.decoded.part(field).map(|part| &tree.nodes[part]) else { return true };
+        let record = &tree.nodes[index];
+        let end = |node: &Node| i64::from(node.start()) + i64::from(node.len());
+        end(length) + length.int(data) > end(record)
     }
 
     /// The size of the key or the value, which is given by its builtin field.
