@@ -65,6 +65,13 @@ impl Time {
         Time(milliseconds.saturating_mul(1_000_000))
     }
 
+    /// This time, if it can be compared with those of other clocks. Times of day, as in `strace -tt`, and times since
+    /// a start have no date, and so fall into 1970.
+    pub(crate) fn dated(self) -> Option<Time> {
+        const END_OF_1970: Time = Time::from_millis(365 * 86_400_000);
+        (self >= END_OF_1970).then_some(self)
+    }
+
     /// The whole milliseconds since 1970, as in the timestamps of Kafka.
     pub const fn as_millis(self) -> i64 {
         self.0 / 1_000_000

@@ -54,7 +54,7 @@ pub(super) fn age(timestamp_ms: i64, now: Option<Time>) -> Option<Duration> {
     if timestamp_ms <= 0 {
         return None;
     }
-    now?.0.checked_sub(timestamp_ms.checked_mul(1_000_000)?).map(Duration::from_nanos)
+    now?.dated()?.0.checked_sub(timestamp_ms.checked_mul(1_000_000)?).map(Duration::from_nanos)
 }
 
 /// The time at which a record reached a stage.

@@ -4,6 +4,7 @@ use std::hash::BuildHasher;
 
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::{Exchange, Stamp};
+use crate::capture::Time;
 use crate::support::budget::Account;
 
 /// The number of recent values of a topic that are remembered, and of topics for which that is done.
@@ -75,7 +76,7 @@ impl Content {
         } else {
             self.last_nulls.records = 0;
         }
-        let now = request.time.map(|now| now.as_secs()).filter(|now| now.unsigned_abs() > 2 * NEAR_SECONDS);
+        let now = request.time.and_then(Time::dated).map(Time::as_secs);
         if now.is_some_and(|now| now.abs_diff(timestamp_ms) <= NEAR_SECONDS) {
             self.in_seconds.add(request);
         }

@@ -43,7 +43,7 @@ impl Observer for State {
     }
 
     fn produced(&mut self, exchange: &Exchange, produce: &Produce, _: &Cluster) {
-        let Some(now) = exchange.request.time else { return };
+        let Some(now) = exchange.request.time.and_then(Time::dated) else { return };
         for batch in produce.partitions.iter().filter_map(|sent| sent.batch.as_ref()) {
             let ahead = batch.max_timestamp.saturating_sub(now.as_millis());
             if ahead > CLOCK_SKEW_MS {

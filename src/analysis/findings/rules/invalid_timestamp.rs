@@ -25,8 +25,11 @@ pub(super) static KIND: Kind = Kind {
 pub(super) fn report(report: &mut Report<'_>) {
     for failure in report.refused(&KIND) {
         let finding = report.add_failure(&KIND, failure);
-        let Some((timestamp, sent)) =
-            failure.request.timestamp.filter(|time| *time >= 0).zip(failure.request.time)
+        let Some((timestamp, sent)) = failure
+            .request
+            .timestamp
+            .filter(|time| *time >= 0)
+            .zip(failure.request.time.and_then(Time::dated))
         else {
             continue;
         };

@@ -218,6 +218,7 @@ impl BrokerCertificate {
             let is_early = cohort
                 .evidence
                 .last()
+                .and_then(Time::dated)
                 .is_some_and(|time| time.as_secs() < certificate.not_before.as_second());
             Some(BrokerCertificate {
                 certified: names.iter().map(str::to_owned).collect(),
