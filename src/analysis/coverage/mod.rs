@@ -117,7 +117,21 @@ impl Coverage {
         from: impl Into<Option<Time>>,
         to: impl Into<Option<Time>>,
     ) -> Duration {
-        self.observed_parts(view.into(), Period::covering(from.into(), to.into())).max().unwrap_or_default()
+        let gaps = self.message_gaps(view.into());
+        self.parts_between(gaps, Period::covering(from.into(), to.into())).max().unwrap_or_default()
+    }
+
+    /// The lengths of the parts of a period in which no request of a client can have gone unnoticed, in order. A
+    /// truncated request ends a part like a missing one, since it can be the one that seems to be absent.
+    pub fn silences(
+        &self,
+        view: impl Into<View>,
+        from: impl Into<Option<Time>>,
+        to: impl Into<Option<Time>>,
+    ) -> impl Iterator<Item = Duration> {
+        let view = view.into();
+        let gaps = self.message_gaps(view).chain(self.sets(view.requests(), |lacks| &lacks.cuts));
+        self.parts_between(gaps, Period::covering(from.into(), to.into()))
     }
 
     /// The sum of the parts of a period that [have all messages](Self::has_all_messages).
@@ -127,7 +141,7 @@ impl Coverage {
         from: impl Into<Option<Time>>,
         to: impl Into<Option<Time>>,
     ) -> Duration {
-        self.observed_parts(view.into(), Period::covering(from.into(), to.into())).sum()
+        self.parts_between(self.message_gaps(view.into()), Period::covering(from.into(), to.into())).sum()
     }
 
     /// Whether none of the connections was joined midway.
@@ -281,12 +295,17 @@ impl Coverage {
         sets.filter(|set| !set.all().is_empty())
     }
 
-    /// The lengths of the parts of a period that lie within the capture and between its gaps.
-    fn observed_parts(&self, view: View, period: Period) -> impl Iterator<Item = Duration> {
+    /// The lengths of the parts of a period that lie within the capture and between some gaps, in order.
+    fn parts_between<'g>(
+        &self,
+        sets: impl Iterator<Item = &'g Gaps>,
+        period: Period,
+    ) -> impl Iterator<Item = Duration> {
         let Period { start, end } = self.times.unwrap_or(Period::at(Time(0)));
         let (mut from, to) = (period.start.max(start), period.end.min(end));
-        let sets = self.message_gaps(view);
         let mut gaps: Vec<Period> = sets.flat_map(|set| set.within(period)).copied().collect();
+        // A gap lies between two packets, so one that ends with the first of the period is before it.
+        gaps.retain(|gap| gap.end > from);
         gaps.sort_by_key(|gap| gap.start);
         gaps.into_iter().chain([Period::at(to)]).map(move |gap| {
             let part = Period::new(from, gap.start.min(to));

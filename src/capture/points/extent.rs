@@ -115,6 +115,11 @@ impl Extent {
         self.initial.is_some() && self.initial != earlier.initial
     }
 
+    /// Whether data was sent between an earlier extent of the same flow and this one.
+    pub fn skips_data_after(&self, earlier: &Extent) -> bool {
+        self.sequences.lowest.zip(earlier.sequences.highest).is_some_and(|(start, end)| start > end)
+    }
+
     /// Whether the sequence numbers of two extents can be those of one connection.
     pub fn is_near(&self, other: &Extent) -> bool {
         self.sequences.reaches(&other.sequences) || other.sequences.reaches(&self.sequences)

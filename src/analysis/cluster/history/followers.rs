@@ -145,7 +145,7 @@ impl Fetcher {
 impl FetchSilence {
     /// Its longest part without a gap in the capture.
     pub fn observed(&self, fetcher: FetcherKey, coverage: &Coverage) -> Duration {
-        coverage.longest_observed(fetcher.client, self.period.start, self.period.end)
+        coverage.silences(fetcher.client, self.period.start, self.period.end).max().unwrap_or_default()
     }
 
     fn without_requests(&self, fetcher: FetcherKey, coverage: &Coverage) -> Option<Duration> {

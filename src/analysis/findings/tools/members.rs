@@ -2,7 +2,7 @@
 
 use crate::analysis::Protocol;
 use crate::analysis::cluster::{Cluster, GroupKey, Presence};
-use crate::analysis::events::Exchange;
+use crate::analysis::events::{Details, Exchange};
 use crate::analysis::findings::views::failures::view_since;
 use crate::analysis::settings::streams::StreamsId;
 use crate::capture::{Duration, Period, Time};
@@ -17,7 +17,10 @@ impl Presence {
             return Duration::ZERO;
         };
         let view = view_since(self.connection, exchange);
-        cluster.coverage().longest_observed(view.requests(), start, end)
+        let mut silences = cluster.coverage().silences(view.requests(), start, end);
+        // Unless it still uses its id, it can have left the group where the capture lacks something.
+        let has_no_id = matches!(&exchange.details, Details::Membership(facts) if facts.member.id.is_empty());
+        if has_no_id { silences.next() } else { silences.max() }.unwrap_or_default()
     }
 }
 

@@ -109,7 +109,8 @@ impl SilentMembers {
             return;
         }
         let view = View::from(member.connection).requests();
-        let length = cluster.coverage().longest_observed(view, member.seen.time, until);
+        // Where the capture lacks something, the member can have left its group or closed the connection.
+        let length = cluster.coverage().silences(view, member.seen.time, until).next().unwrap_or_default();
         let has_pace = member.longest_pause >= SECOND / 10;
         if has_pace && length > member.longest_pause * MISSED && member.outlasts_session(length) {
             let host = closed.connection.client.address;
