@@ -24,5 +24,6 @@ mod search_steps;
 mod tls_captures;
 mod tls_secrets;
 mod topic_ids;
+mod truncated;
 pub mod wire;
 mod wrapped;

@@ -18,6 +18,7 @@ mod late_start;
 mod less_evidence;
 mod merged_ends;
 mod missed_packets;
+mod missing_parts;
 mod one_reading;
 mod pairing;
 mod partial_copies;
