@@ -40,7 +40,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         let beginning = Period::new(stall.period.start, stall.period.start + STALLED);
         let is_explained =
             report.findings.iter().any(|other| other.kind != &KIND && other.is_serious_outage_in(beginning));
-        if !has_replication && !is_explained {
+        if !has_replication && !is_explained && !stall.may_lack_cause {
             describe(stall, report);
         }
     }
@@ -146,6 +146,17 @@ mod tests {
             talk.wait(200);
             talk.send_again(port, true, 20);
         }));
+    }
+
+    #[test]
+    fn a_truncated_listing_can_hide_the_cause() {
+        let is_stalled_with = |snap_length| {
+            let mut talk = waiting(-1, &[1, 2, 3], |talk| talk.ping(50002));
+            talk.snap_length = snap_length;
+            talk.replicas((1, 0), &[1, 2, 3], &[1, 2, 3], &[]);
+            is_stalled(talk)
+        };
+        assert!(is_stalled_with(1500) && !is_stalled_with(90));
     }
 
     #[test]

@@ -10,6 +10,7 @@ use crate::analysis::findings::tools::rows::Rows;
 use crate::analysis::intervals::Periods;
 use crate::analysis::waits::Turn;
 use crate::capture::{Duration, Endpoint, Period, SECOND, Time};
+use crate::protocol::api_keys::FETCH;
 use crate::protocol::error_codes::REQUEST_TIMED_OUT;
 use crate::support::budget::Budget;
 
@@ -37,6 +38,8 @@ struct Leader {
     stalled_writes: Periods,
     /// The times at which a wait for followers ended.
     waits: Periods,
+    /// The times of truncated messages that can have shown why writes wait.
+    truncated_signs: Periods,
     stalls: Vec<Stall>,
 }
 
@@ -54,6 +57,8 @@ pub struct Stall {
     pub partitions: Vec<PartitionKey>,
     /// The follower that has left an ISR of the leader since it began.
     pub dropout: Option<Dropout>,
+    /// Whether the capture has cut off a message that can have shown its cause.
+    pub may_lack_cause: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -71,6 +76,9 @@ impl Stalls {
     }
 
     pub fn completed(&mut self, exchange: &Exchange, turn: &Turn) {
+        if can_hide_cause(exchange) {
+            self.0.update(exchange.broker, |leader| leader.truncated_signs.add(exchange.last().time));
+        }
         let Some((delay, times)) = turn.delay.zip(turn.times) else { return };
         // A request waits at the broker only once the broker has it.
         if exchange.is_request_undelivered {
@@ -145,11 +153,23 @@ impl Stalls {
                 if (stall.requests.count > 1 || dropout.is_some())
                     && !stall.partitions.iter().any(is_unreplicated)
                 {
-                    all.push(Stall { dropout, ..stall.clone() });
+                    let during = Period::new(stall.period.start, stall.period.end + NOTICED);
+                    let may_lack_cause = dropout.is_none()
+                        && self.0.iter().any(|(_, broker)| broker.truncated_signs.overlaps(during));
+                    all.push(Stall { dropout, may_lack_cause, ..stall.clone() });
                 }
             }
         }
         all
+    }
+}
+
+/// Whether an exchange is truncated where it can show that a broker has left, or that it is a follower's.
+fn can_hide_cause(exchange: &Exchange) -> bool {
+    match exchange.details {
+        Details::Metadata(_) => exchange.response.is_some_and(|response| !response.is_whole),
+        Details::Other(_) => exchange.api == FETCH,
+        _ => false,
     }
 }
 
@@ -180,6 +200,7 @@ impl Leader {
                 clients: Vec::new(),
                 partitions: Vec::new(),
                 dropout: None,
+                may_lack_cause: false,
             });
         }
         let Some(stall) = self.stalls.last_mut() else { return };
