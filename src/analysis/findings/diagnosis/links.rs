@@ -27,6 +27,8 @@ pub enum Key {
     Cluster(ClusterKey),
     /// A broker as the holder of its replicas.
     Node(NodeKey),
+    /// The log directories of the broker at an endpoint, if one of them has failed.
+    Disk(Endpoint),
 }
 
 impl Key {
@@ -54,6 +56,8 @@ pub enum Link {
     Partition,
     /// The cause is about a broker that has a replica of a partition of the consequence.
     Replica,
+    /// The cause is a failed log directory, and the consequence has the storage errors of its broker.
+    Disk,
     Group,
     Transaction,
 }
@@ -122,6 +126,7 @@ impl Involved {
             Key::Group(_) => link == Link::Group,
             Key::Transaction(_) => link == Link::Transaction,
             Key::Node(_) => link == Link::Replica,
+            Key::Disk(_) => link == Link::Disk,
             Key::Cluster(_) => false,
         })
     }

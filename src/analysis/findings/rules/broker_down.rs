@@ -1,6 +1,7 @@
 //! Broker down.
 
 use super::prelude::*;
+use super::replica_behind::disks::FailedDisks;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::report::outage::{BLOCKED_TITLE, FENCED, Leadership, Silent};
 use crate::analysis::findings::views::availability::{FailedConnects, Uptime};
@@ -133,6 +134,7 @@ fn describe(down: &Down<'_>, report: &mut Report<'_>) {
     let Down { endpoint, node, uptime, outage, failed, .. } = *down;
     let cluster = report.cluster;
     let impact = Impact::of(down, report);
+    let disks = FailedDisks::find(report);
     let has_offline_partitions = takes_partitions_offline(down, report);
     let length = down.attempts.duration();
     let tried = listed_with_and(outage.connects.iter().map(|(listener, _)| listener));
@@ -197,6 +199,9 @@ fn describe(down: &Down<'_>, report: &mut Report<'_>) {
         }
     }
     explain_impact(finding, down, &impact);
+    if let Some(node) = node {
+        disks.explain_exit(finding, node);
+    }
     rate_by_outcome(finding, down, &impact, has_offline_partitions, until, cluster);
     super::broker_unreachable::link_relay(finding, endpoint, &fronts, cluster);
 }

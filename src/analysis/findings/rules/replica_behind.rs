@@ -1,11 +1,13 @@
 //! A replica is not in sync.
 
 mod absence;
+pub(super) mod disks;
 mod listings;
 mod unlisted;
 
 use std::collections::BTreeMap;
 
+use disks::FailedDisks;
 use listings::by_listings;
 pub(super) use unlisted::State;
 
@@ -26,6 +28,7 @@ pub(super) static KIND: Kind = Kind {
              another 100 offsets behind.",
             "Metadata shows an offline replica on a running broker. If the broker may be shutting down, the \
              replica must stay offline for 5 s.",
+            "A broker returns KAFKA_STORAGE_ERROR for a partition, and then is out of its ISR.",
             "A replica's broker is missing from Metadata throughout the capture, during a reassignment, or while \
              it keeps responding.",
             "A broker disappears from Metadata without a handover, and is silent. No other finding reports it as \
@@ -55,6 +58,7 @@ pub(super) static KIND: Kind = Kind {
                 Id::SlowResponses,
             ],
         ),
+        (Link::Disk, &[Id::KeepsFailing, Id::ErrorBurst]),
     ],
     harm: Harm::Own,
     role: Role::Symptom,
@@ -111,6 +115,7 @@ struct Lagging {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
+    let disks = FailedDisks::find(report);
     let mut found: BTreeMap<(TopicKey, i32, Cause), Vec<Lagging>> = BTreeMap::new();
     for (partition, history) in cluster.histories() {
         let mut add =
@@ -130,7 +135,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
         let replicas = history.listings().next_back().map_or(&[][..], |period| &period.replicas.all);
         for node in replicas.iter().filter(|node| !judged.contains(node)) {
-            if let Some(lagging) = by_listings(report, partition, history, *node) {
+            if let Some(lagging) = by_listings(report, &disks, partition, history, *node) {
                 add(*node, lagging);
             }
         }
@@ -138,7 +143,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (node, absence) in
         report.absences.iter().chain(report.past_absences.iter().map(|(node, absence)| (node, absence)))
     {
-        absence::report_departure(*node, absence, report);
+        absence::report_departure(*node, absence, &disks, report);
     }
     let mut failing = BTreeMap::new();
     for ((topic, node, cause), mut all) in found {
@@ -148,7 +153,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             Cause::BrokerAbsent => failing.entry(scope).or_insert_with(|| state.failing(scope, report)),
             _ => &[],
         };
-        judge(report, topic, node, cause, &all, unlisted);
+        judge(report, topic, node, cause, &all, unlisted, &disks);
     }
 }
 
@@ -207,6 +212,7 @@ fn judge(
     cause: Cause,
     all: &[Lagging],
     unlisted: &[Endpoint],
+    disks: &FailedDisks<'_>,
 ) {
     let cluster = report.cluster;
     // The figures are those of one partition, so the sentence names only that.
@@ -276,13 +282,17 @@ fn judge(
         let added = listed(added.iter().map(|one| cluster.partition_name(one.partition)));
         finding.and(format!("A reassignment is adding this broker as a replica of {added}."));
     }
+    let storage_errors = disks.behind(node, &evidence);
     match worst.behind {
         Some(_) if cause == Cause::Slow && is_held_up_by_network(node, &evidence, cluster) => {
             explain_by_network(finding)
         }
         Some(behind) => explain_fetches(finding, cause, &behind, worst.max_bytes),
-        None if cause == Cause::DiskFailed => {
-            _ = finding.because(
+        None if cause == Cause::DiskFailed || cause == Cause::OutOfSync && storage_errors.is_some() => {
+            if let Some(errors) = storage_errors {
+                errors.state(finding, node);
+            }
+            finding.because(
                 "A log directory on this broker has failed.",
                 "Check the broker's disks, and look for a KafkaStorageException in the broker log. After a \
                  restart with a healthy disk, the broker replicates the partitions again.",

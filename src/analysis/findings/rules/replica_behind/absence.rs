@@ -3,6 +3,7 @@
 
 use super::super::prelude::*;
 use super::MISSING;
+use super::disks::FailedDisks;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::diagnosis::SETTLED;
 use crate::analysis::findings::report::outage::{CHECK_MISSING_BROKER, FENCED};
@@ -81,7 +82,12 @@ impl Manner {
 }
 
 /// Adds a finding for a broker that has left during the capture, unless another rule names it as down or frozen.
-pub(super) fn report_departure(node: NodeKey, absence: &Absence, report: &mut Report<'_>) {
+pub(super) fn report_departure(
+    node: NodeKey,
+    absence: &Absence,
+    disks: &FailedDisks<'_>,
+    report: &mut Report<'_>,
+) {
     let cluster = report.cluster;
     let Some(noticed) = absence.noticed.time else { return };
     let listeners = Vec::from_iter(possible_listeners(node, report.availability, cluster).map(|(at, _)| at));
@@ -167,6 +173,7 @@ pub(super) fn report_departure(node: NodeKey, absence: &Absence, report: &mut Re
             .rate(Info, matches!(manner, Manner::FellSilent | Manner::Unseen))
             .fact("backAfterMs", (back - noticed).as_millis()),
     };
+    disks.explain_exit(finding, node);
 }
 
 #[cfg(test)]

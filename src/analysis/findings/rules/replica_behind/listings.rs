@@ -1,18 +1,18 @@
 //! Replicas that Metadata or DescribeTopicPartitions lists outside of the ISR.
 
 use super::super::prelude::*;
+use super::disks::{FailedDisks, is_unreachable, offline_on_running_broker};
 use super::{Cause, LASTING, Lagging, OUT_OF_SYNC};
 use crate::analysis::cluster::{LeaderPeriod, PartitionHistory};
 use crate::analysis::findings::views::absences::{is_out, possible_listeners};
 
 /// A broker with a consumer or a follower responds more often than this.
 const SILENT: Duration = Duration::from_millis(1500);
-/// The number of partitions of a topic that are searched for one that a broker leads.
-const MAX_SIBLINGS: i32 = 256;
 
 /// What the lists of replicas in Metadata and DescribeTopicPartitions show.
 pub(super) fn by_listings(
     report: &Report<'_>,
+    disks: &FailedDisks<'_>,
     partition: PartitionKey,
     history: &PartitionHistory,
     id: i32,
@@ -23,10 +23,7 @@ pub(super) fn by_listings(
     let cluster = report.cluster;
     let node = report.cluster.node_of(partition, id);
     // A broker that clients fail to reach has its own rule.
-    if cluster
-        .endpoints_of(node)
-        .any(|at| report.availability.at(at).is_some_and(|known| !known.failed_connects.is_empty()))
-    {
+    if is_unreachable(node, report) {
         return None;
     }
     let listings: Vec<&LeaderPeriod> = history.listings().collect();
@@ -36,6 +33,8 @@ pub(super) fn by_listings(
         Some(found)
     } else if is_absent {
         replica.find_absent_broker(cluster)
+    } else if let Some(found) = replica.find_storage_error(disks, cluster) {
+        Some(found)
     } else if replica
         .listings
         .iter()
@@ -113,29 +112,21 @@ impl ListedReplica<'_> {
         (is_serious || was_never_listed).then(|| (Cause::BrokerAbsent, self.lagging(evidence, is_serious)))
     }
 
-    /// It is offline, although its broker runs.
-    fn find_failed_disk(&self, cluster: &Cluster) -> Option<(Cause, Lagging)> {
-        let is_down = |period: &LeaderPeriod| self.is_out(period) && self.is_offline(period);
-        let evidence = self.down_since(is_down, cluster)?;
-        // With ZooKeeper, a broker stays listed during its controlled shutdown, while its replicas are offline.
-        if evidence.duration() < LASTING && self.may_be_stopping(cluster) {
-            return None;
-        }
-        // All replicas of a broker that stops are offline too, but then it is not listed.
-        // Only Metadata shows both at the same moment.
-        let mut run = self.listings.iter().rev().take_while(|period| is_down(period));
-        let is_disk = cluster.is_listed_since(self.node, evidence.messages[0])
-            && run.any(|period| period.is_in_metadata);
+    /// It is out of the ISR since its broker returned KAFKA_STORAGE_ERROR for the partition. Old versions of Metadata
+    /// list no offline replicas, and a client can ask too rarely to rule out a shutdown.
+    fn find_storage_error(&self, disks: &FailedDisks<'_>, cluster: &Cluster) -> Option<(Cause, Lagging)> {
+        let evidence = last_run(&self.listings, |period| self.is_out(period))?;
+        let errors = disks.behind(self.node, &evidence)?;
+        let is_disk = errors.include(cluster.canonical_partition(self.partition))
+            && cluster.is_listed_since(self.node, evidence.messages[0]);
         is_disk.then(|| (Cause::DiskFailed, self.lagging(evidence, true)))
     }
 
-    /// Whether it was in sync earlier, and its broker leads no partition of the topic in the end.
-    fn may_be_stopping(&self, cluster: &Cluster) -> bool {
-        let id = self.node.id;
-        let indices = (0..MAX_SIBLINGS).map(|index| PartitionKey { topic: self.partition.topic, index });
-        let mut siblings = indices.map_while(|partition| cluster.replicas(partition));
-        self.listings.iter().any(|period| period.replicas.in_sync.contains(&id))
-            && !siblings.any(|replicas| replicas.leader == Some(id))
+    /// It is offline, although its broker runs.
+    fn find_failed_disk(&self, cluster: &Cluster) -> Option<(Cause, Lagging)> {
+        let is_down = |period: &LeaderPeriod| self.is_out(period) && self.is_offline(period);
+        let evidence = offline_on_running_broker(self.partition, self.node, is_down, cluster)?;
+        Some((Cause::DiskFailed, self.lagging(evidence, true)))
     }
 
     /// It leaves the ISR at least twice.
@@ -225,7 +216,10 @@ fn endpoint_of_unlisted(node: NodeKey, report: &Report<'_>) -> Option<Endpoint> 
 }
 
 /// The evidence of the last periods, as far back as they meet a condition.
-fn last_run(listings: &[&LeaderPeriod], condition: impl Fn(&LeaderPeriod) -> bool) -> Option<Evidence> {
+pub(super) fn last_run(
+    listings: &[&LeaderPeriod],
+    condition: impl Fn(&LeaderPeriod) -> bool,
+) -> Option<Evidence> {
     let first = listings.iter().rev().take_while(|period| condition(period)).last()?;
     let mut evidence = Evidence::of(first.first);
     evidence.extend_to(listings.last()?.last.time);

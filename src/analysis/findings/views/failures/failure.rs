@@ -14,8 +14,8 @@ use crate::analysis::names::shortened;
 use crate::capture::{Endpoint, Time};
 use crate::protocol::api_keys::PRODUCE;
 use crate::protocol::error_codes::{
-    INVALID_RECORD, INVALID_TIMESTAMP, MESSAGE_TOO_LARGE, POLICY_VIOLATION, RECORD_LIST_TOO_LARGE,
-    UNSUPPORTED_COMPRESSION_TYPE,
+    INVALID_RECORD, INVALID_TIMESTAMP, KAFKA_STORAGE_ERROR, MESSAGE_TOO_LARGE, POLICY_VIOLATION,
+    RECORD_LIST_TOO_LARGE, UNSUPPORTED_COMPRESSION_TYPE,
 };
 
 /// The partitions of a request that are searched for a refused batch. Beyond them, a finding lacks its size.
@@ -163,7 +163,9 @@ impl Failure {
     /// Everything that it involves besides its client.
     pub fn keys(&self) -> impl Iterator<Item = Key> {
         let brokers = self.brokers.iter().copied().map(Key::Broker);
+        let disks = (self.code == KAFKA_STORAGE_ERROR).then_some(&self.brokers);
         brokers
+            .chain(disks.into_iter().flatten().copied().map(Key::Disk))
             .chain(self.topic.map(Key::Topic))
             .chain(self.partitions.iter().copied().map(Key::Partition))
             .chain(self.group.map(Key::Group))

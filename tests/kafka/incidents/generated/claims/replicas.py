@@ -455,6 +455,7 @@ def pauses(claim: Claim) -> None:
 
 
 never("replica-behind", r".* but its replica of .* was offline|A log directory .* has failed", "no disk fails")
+never("no-leader", r"A log directory .* has failed", "no disk fails")
 never("replica-behind", r"A replication throttle on the (?:leader|follower)", "no replication is throttled")
 never("not-enough-replicas", r"If min.insync.replicas exceeds", "it does not exceed the replication factor", ACTIONS)
 
