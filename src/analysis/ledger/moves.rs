@@ -1,5 +1,8 @@
 //! Where a reader starts or jumps to, and why.
 
+use std::ops::Range;
+
+use super::account::Exceptions;
 use super::readers::{Answer, Lookup, Track, Used};
 use super::{Ledger, LedgerEntry, ReaderAccount};
 use crate::analysis::cluster::{Cluster, MemberKey, PartitionKey};
@@ -52,6 +55,8 @@ pub struct Move {
     pub same_member: Option<MemberKey>,
     /// Whether the group had none.
     pub lacks_commit: bool,
+    /// The committed offset that it was told.
+    pub committed: Option<i64>,
     /// Whether the broker had refused the former position.
     pub was_out_of_range: bool,
     pub is_new_connection: bool,
@@ -65,6 +70,14 @@ impl Move {
     /// The start of one consumer as a move from where another has stopped.
     pub(super) fn following(start: Move, from: Option<i64>) -> Move {
         Move { from, ..start }
+    }
+
+    /// The offsets after its commit and its position that it has left out, if it went to an end of the log instead of
+    /// asking for them. Sarama and kafka-go do so if the commit lies below the start of the log.
+    pub fn unrequested(&self) -> Option<Range<i64>> {
+        let first = self.from.map_or(self.committed, |from| Some(from.max(self.committed?)))?;
+        let is_reset = matches!(self.reason, StartReason::Beginning | StartReason::End);
+        (is_reset && !self.was_out_of_range && first < self.to).then_some(first..self.to)
     }
 
     /// The numbers of the responses that it follows.
@@ -224,12 +237,19 @@ impl Ledger {
                     None
                 },
                 lacks_commit: has_resumed && lookup.committed.offset.is_none(),
+                committed: lookup.committed.offset,
                 was_out_of_range: account.is_out_of_range,
                 is_new_connection,
                 request,
                 lookups: [lookup.committed.message, listed],
             };
             account.book(&mut step, lookup.committed.offset, is_observed);
+            // Before Fetch v5, no response says where the log starts.
+            if let Some(log_start) = lookup.beginning.offset
+                && let Some(offsets) = step.unrequested()
+            {
+                account.exceptions_mut().count_as_deleted(offsets.start..offsets.end.min(log_start));
+            }
             self.news.push(LedgerEntry::Moved(key, step));
         }
         account.committed = lookup.committed.offset.or(account.committed);
@@ -324,8 +344,14 @@ impl ReaderAccount {
         }
         let Some(exceptions) = self.exceptions.as_mut().filter(|all| !all.jump.is_empty()) else { return };
         let jump = std::mem::take(&mut exceptions.jump);
-        let gone = jump.start..jump.end.min(log_start);
-        exceptions.skipped.within(gone.clone()).for_each(|range| exceptions.deleted.insert(range));
-        exceptions.skipped.remove(gone);
+        exceptions.count_as_deleted(jump.start..jump.end.min(log_start));
+    }
+}
+
+impl Exceptions {
+    /// Books the skipped offsets in a range as deleted.
+    fn count_as_deleted(&mut self, gone: Range<i64>) {
+        self.skipped.within(gone.clone()).for_each(|range| self.deleted.insert(range));
+        self.skipped.remove(gone);
     }
 }

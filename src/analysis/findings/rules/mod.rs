@@ -390,7 +390,7 @@ rules! {
     LogTruncated: log_truncated,
     OffsetBeyondEnd: offset_beyond_end,
     UncleanElection: unclean_election,
-    RecordsDeleted: records_deleted,
+    RecordsDeleted: records_deleted(State),
     OffsetOutOfRange: offset_out_of_range(State),
     RetryDuplicates: retry_duplicates(State),
     RetryReordered: retry_reordered(State),

@@ -1,6 +1,10 @@
 //! Records deleted before they were read.
 
+mod resumptions;
+
 use std::collections::BTreeMap;
+
+pub(super) use resumptions::{RECOVERY, State};
 
 use super::prelude::*;
 use crate::analysis::findings::tools::imbalances::Imbalance;
@@ -15,9 +19,11 @@ pub(super) static KIND: Kind = Kind {
              fetches them.",
             "A consumer reads a topic from the beginning and gets nothing, because all its records (5 or \
              more) were deleted.",
+            "A group member resumes at an end of the log without an error, and so passes at least 5 deleted offsets \
+             after its commit. A single offset in a partition does not count, since it can be a transaction marker.",
         ],
-        severity: "Warning if a consumer missed records that were produced with timestamps at least an hour in \
-                   the past. Otherwise info.",
+        severity: "Warning if a member resumes beyond deleted offsets, or a consumer missed records that were produced \
+                   with timestamps at least an hour in the past. Otherwise info.",
     },
     why: "Retention and DeleteRecords remove records whether or not they were consumed.",
     action: "Check that the topic's retention.ms and retention.bytes cover the consumers' downtime. If they \
@@ -56,13 +62,22 @@ struct Lost {
     is_certain: bool,
 }
 
-pub(super) fn report(report: &mut Report<'_>) {
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let topics = find_unread_deletions(report);
+    let resumed = state.losses(report);
+    for found in &resumed {
+        // The other warning also names the producer's timestamps as the cause.
+        if topics.get(&found.topic).is_none_or(|lost| !lost.is_certain || lost.offsets < DELETED) {
+            resumptions::describe(found, report);
+        }
+    }
     for (topic, lost) in topics.iter().filter(|(_, lost)| lost.offsets >= DELETED) {
         report_unread(*topic, lost, report);
     }
     for found in report.readings().iter().filter(|found| !topics.contains_key(&found.topic)) {
-        report_emptied(found, report);
+        if resumed.iter().all(|other| (other.topic, other.reader) != (found.topic, found.reader)) {
+            report_emptied(found, report);
+        }
     }
 }
 

@@ -49,6 +49,8 @@ enum Cause {
     NewGroup,
     RestartWithoutCommit,
     CommitAhead,
+    /// The client saw that its commit was below the start of the log.
+    CommitDeleted,
     SeekToEnd,
     Seek,
 }
@@ -89,8 +91,10 @@ impl Observer for State {
     }
 }
 
-fn cause(step: &Move) -> Cause {
+fn cause(step: &Move, account: &ReaderAccount) -> Cause {
+    let deleted = step.unrequested().map_or(0, |offsets| account.exceptions().deleted.count_within(offsets));
     match step.reason {
+        _ if deleted > 0 => Cause::CommitDeleted,
         StartReason::End if step.lacks_commit && step.skipped == 0 => Cause::NewGroup,
         StartReason::End if step.lacks_commit => Cause::RestartWithoutCommit,
         StartReason::End => Cause::SeekToEnd,
@@ -103,7 +107,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
     state.left_out.report(report);
     let jumps = state.jumps.iter().filter(|(key, _)| ledger.account(*key).exceptions().skipped.count() > 0);
-    for (cause, found) in report.imbalances(jumps.map(|(key, jump)| (key, cause(&jump.0), jump))) {
+    for (cause, found) in
+        report.imbalances(jumps.map(|(key, jump)| (key, cause(&jump.0, ledger.account(key)), jump)))
+    {
         let offsets = |account: &ReaderAccount| {
             let mut offsets = account.exceptions().skipped.clone();
             // What precedes a new group is not due to a later jump.
@@ -131,6 +137,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             }
             Cause::CommitAhead => {
                 "The consumer resumed at a committed offset beyond what it had fetched.".to_owned()
+            }
+            Cause::CommitDeleted => {
+                "The committed offset was below the start of the log, and the consumer resumed at the end."
+                    .to_owned()
             }
             Cause::SeekToEnd => "The consumer looked up the end of the log and jumped there.".to_owned(),
             Cause::Seek if step.reason == StartReason::Timestamp => {
@@ -165,6 +175,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             Cause::CommitAhead => {
                 finding.advise("Commit the offset of the last processed record plus one, and no higher.")
             }
+            Cause::CommitDeleted => finding.rate(Info, true).because(
+                "The consumer's offset reset policy is \"latest\".",
+                super::records_deleted::RECOVERY,
+            ),
             Cause::Seek if step.reason == StartReason::Chosen && *is_high_watermark => {
                 // It can have asked before the capture began, but not for each of several jumps.
                 let is_midstream = account.start.is_some_and(|start| start.reason == StartReason::Unknown);
