@@ -11,6 +11,11 @@ use crate::capture::{Duration, Period, Time};
 const HEARTBEAT_OVERDUE: Duration = Duration::from_secs(6);
 
 impl Presence {
+    /// The time by which its next heartbeat was due.
+    pub(in crate::analysis) fn heartbeat_due(&self) -> Option<Time> {
+        self.seen.time.map(|seen| seen + HEARTBEAT_OVERDUE.max(self.longest_pause * 2))
+    }
+
     /// The longest time before a request in which the member certainly sent no heartbeat.
     pub(in crate::analysis) fn silence_before(&self, exchange: &Exchange, cluster: &Cluster) -> Duration {
         let Some(Period { start, end }) = self.longest_silence(exchange.request.time) else {
@@ -29,7 +34,7 @@ impl Presence {
 pub fn coordinators_seen_until(cluster: &Cluster) -> foldhash::HashMap<GroupKey, Option<Time>> {
     let mut groups = foldhash::HashMap::default();
     for (key, member) in cluster.present_members() {
-        let due = member.seen.time.map(|seen| seen + HEARTBEAT_OVERDUE.max(member.longest_pause * 2));
+        let due = member.heartbeat_due();
         let latest = groups.entry(key.group).or_insert(due);
         *latest = due.max(*latest);
     }

@@ -82,7 +82,10 @@ def never_commits(claim: Claim, place: str) -> None:
     require(not claim.truth.calls("OffsetCommit", group=claim.group_id, during=claim.span), "it sent commits")
 
 
-@says("records-repeated", r"The application never commits, or stops before its first commit")
+@says(
+    "records-repeated",
+    r"The application never commits, (?:or stops before its first commit|not even when it leaves the group)",
+)
 def has_no_commit_yet(claim: Claim) -> None:
     ended = [run for run in claim.runs if claim.truth.life(run).last <= claim.span.last]
     is_early = any(not claim.truth.calls("OffsetCommit", run=run) for run in ended)
@@ -122,6 +125,15 @@ def stops_committing(claim: Claim, client: str) -> None:
 @says("commits-stopped", r"The group's other commits came within {time:usualMs} of receiving records")
 def committed_before(claim: Claim) -> None:
     require(claim.truth.calls("OffsetCommit", group=claim.group_id), "the group never committed")
+
+
+@says(
+    "commits-stopped",
+    r"The member kept sending heartbeats, and the group's commits were at most {time:intervalMs} apart",
+)
+@says("commits-stopped", r"The application's handler is hung, or its worker thread has died")
+def hangs(claim: Claim) -> None:
+    require(claim.truth.events([Kind.STALL_CLIENT], claim.span, runs=claim.runs), "no member stalled")
 
 
 def position(claim: Claim, partition: int, verb: str, time: float) -> int | None:
