@@ -180,6 +180,8 @@ pub(in crate::analysis) struct Life {
     /// The time of the first response with records for it.
     pub first_records: Option<Time>,
     pub last_records: Option<Time>,
+    /// Whether the last response with records left none behind in its partitions.
+    pub has_reached_end: bool,
     /// The time of the last commit that a transaction made for it, which can be that of another client.
     pub committed_in_transaction: Option<Time>,
     /// Whether it has an instance id, and so does not leave its group when it is closed (KIP-345).
@@ -315,6 +317,8 @@ impl Life {
                 if records > 0 {
                     self.last_records = exchange.last().time;
                     self.first_records = self.first_records.or(self.last_records);
+                    let mut rows = fetch.partitions.iter().filter(|row| row.delivered > 0);
+                    self.has_reached_end = rows.all(|row| row.next_offset >= row.high_watermark);
                 }
                 let wait = if exchange.outcome == Outcome::Pending { Duration::MAX } else { Duration::ZERO };
                 self.fetched_until = self.fetched_until.max(exchange.last().time.map(|time| time + wait));

@@ -42,8 +42,13 @@ pub(in crate::analysis) struct RunOutline {
     pub role: ClientRole,
     /// Whether it was a member of a group, or has asked to become one.
     pub is_of_member: bool,
+    /// Whether it got an error, and never an assignment.
+    pub was_rejected: bool,
+    /// The number of records that it received.
+    pub records: u64,
     pub first_records: Option<Time>,
     pub last_records: Option<Time>,
+    pub has_reached_end: bool,
     pub last_commit: Option<Time>,
     pub is_static: bool,
     /// Whether a commit has moved an offset forward, or was part of a transaction.
@@ -60,8 +65,11 @@ impl RunOutline {
             end: life.end(),
             role: life.role(),
             is_of_member: life.has_joined || life.has_asked_to_join,
+            was_rejected: life.was_refused && !life.has_joined,
+            records: life.fetched.records,
             first_records: life.first_records,
             last_records: life.last_records,
+            has_reached_end: life.has_reached_end,
             last_commit: life.committed.last.max(life.committed_in_transaction),
             is_static: life.is_static,
             has_advanced: life.advanced.or(life.committed_in_transaction).is_some(),

@@ -2,6 +2,7 @@
 
 use super::consumer_stopped::poison_pill;
 use super::prelude::*;
+use super::restart_loop::groups_that_never_commit;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::views::failures::Failure;
 use crate::analysis::profiles::Novelty;
@@ -13,7 +14,7 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A consumer goes back to the same offset four times over at least 2 s, although it receives \
-             data each time.",
+             data each time. Orderly restarts of a group that never commits are reported as records-repeated.",
         ],
         severity: "Error. Info if the consumer then moves past the offset, or if the capture may have missed its \
                    progress.",
@@ -198,6 +199,7 @@ fn sets_back(failure: &Failure, returns: &Evidence) -> bool {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
+    let never_commit = groups_that_never_commit(report);
     for (key, returns) in state.0.iter() {
         let Some(loops) = &returns.loops else { continue };
         let Some(episode) = loops.worst() else {
@@ -210,6 +212,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let end = cluster.high_watermark(account.partition);
         let partition = report.named(account.partition);
         let group = report.ledger.reader_of(account).group();
+        if obstacle == Obstacle::Record && group.is_some_and(|group| never_commit.contains(&group)) {
+            continue;
+        }
         let place = if is_rounded { "the batch at offset" } else { "offset" };
         let (name, count) = (cluster.partition_name(partition), episode.evidence.count);
         let detail = format!("The consumer went back {count} times to {place} {offset} of {name}.");

@@ -18,7 +18,7 @@ pub(super) static KIND: Kind = Kind {
     action: "Give the member the group's assignor in partition.assignment.strategy. To change assignors, stop \
              all members and start them with the new one.",
     reference: "KIP-429",
-    explains: &[(Link::Client, &[Id::ConnectionChurn, Id::MetadataStorm])],
+    explains: &[(Link::Client, &[Id::ConnectionChurn, Id::MetadataStorm, Id::RestartLoop])],
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::All(&[INCONSISTENT_GROUP_PROTOCOL, UNSUPPORTED_ASSIGNOR]),

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::prelude::*;
+use super::restart_loop::groups_that_never_commit;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::tools::imbalances::Imbalance;
 
@@ -304,6 +305,7 @@ fn report_expired_locks(state: &State, report: &mut Report<'_>) {
 /// A reader goes back, or shares a partition with another one, and gets records again.
 fn report_returns(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
+    let never_commit = groups_that_never_commit(report);
     let all =
         state.repeats.iter().filter(|((_, cause), repeats)| *cause != Cause::Other && repeats.records > 0);
     for (cause, found) in report.imbalances(all.map(|((key, cause), repeats)| (key, cause, repeats))) {
@@ -322,7 +324,8 @@ fn report_returns(state: &State, report: &mut Report<'_>) {
             .with_figure(records)
             .with_toll(records, "redelivered")
             .fact("repeated", records as i64);
-        explain_return(finding, cause, &found, &evidence, cluster);
+        let ends_in_order = found.reader.group().is_some_and(|group| never_commit.contains(&group));
+        explain_return(finding, cause, &found, &evidence, ends_in_order, cluster);
         if let Some(newcomer) = found.parts[0].1.newcomer {
             explain_rebalance(finding, newcomer, found.topic, cluster);
         }
@@ -334,6 +337,7 @@ fn explain_return(
     cause: Cause,
     found: &Imbalance<'_, &Repeats>,
     evidence: &Evidence,
+    ends_in_order: bool,
     cluster: &Cluster,
 ) {
     let (account, first) = found.parts[0];
@@ -359,16 +363,23 @@ fn explain_return(
             finding
                 .and(format!("The capture shows no offset commit for {names}."))
                 .and("With no committed offset, the consumer started over from the beginning.")
-                .infer(
-                    "The application never commits, or stops before its first commit. Each restart or \
-                     rebalance then replays everything.",
+                .rate(Info, !cluster.coverage().is_whole(account.client));
+            let (habit, remedy) = if ends_in_order {
+                (
+                    "not even when it leaves the group",
+                    "With enable.auto.commit off, the application must commit. Commit after processing and before \
+                     closing. If the consumer is not meant to stop, also check the application log for an error."
+                        .to_owned(),
                 )
-                .rate(Info, !cluster.coverage().is_whole(account.client))
-                .advise(format!(
-                    "Check the application log for a crash. With enable.auto.commit off, the application \
-                     must commit. {}",
-                    KIND.action
-                ))
+            } else {
+                let remedy = "Check the application log for a crash. With enable.auto.commit off, the application \
+                              must commit.";
+                ("or stops before its first commit", format!("{remedy} {}", KIND.action))
+            };
+            finding.because(
+                format!("The application never commits, {habit}. Each restart or rebalance then replays everything."),
+                remedy,
+            )
         }
         Cause::IgnoresCommit => finding
             .and("The consumer rewound to the beginning despite having a committed offset.")

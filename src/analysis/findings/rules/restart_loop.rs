@@ -1,11 +1,17 @@
 //! Consumer is in a restart loop.
 
+mod leaving;
+
 use std::cmp::Reverse;
 use std::ops::Range;
+
+pub(super) use leaving::groups_that_never_commit;
+use leaving::{leaves_at_one_record, leaves_without_commit};
 
 use super::consumer_stopped::{remedy, unproven_codec};
 use super::prelude::*;
 use crate::analysis::applications::{Run, successions};
+use crate::analysis::findings::Finding;
 use crate::analysis::processes::REACTION;
 use crate::analysis::profiles::{Change, ClientEnd, RunOutline};
 use crate::analysis::settings::streams::StreamsId;
@@ -16,9 +22,10 @@ pub(super) static KIND: Kind = Kind {
     title: "Consumer is in a restart loop",
     when: when! {
         any_of: [
-            "A group member stops abruptly and is replaced, twice within 5 minutes. A stop is abrupt if the \
-             member does not leave the group, or never commits the records it received. Static members and Kafka \
-             Streams are not expected to leave the group.",
+            "A group member stops without leaving the group and is replaced, twice within 5 minutes. Static members \
+             and Kafka Streams are expected to commit instead.",
+            "As often, a member leaves the group without committing the records it received. If the group has no \
+             committed offset, the member must leave at the same record each time.",
         ],
         severity: "Always a warning.",
     },
@@ -45,9 +52,18 @@ pub(super) static KIND: Kind = Kind {
 const ENDS: usize = 2;
 const SHORT_RUN: Duration = Duration::from_secs(300);
 
+const CRASH_LOOP: &str = "A crash loop. The application fails on these records after every restart.";
+const CHECK_RECORDS: &str = "Check the application log for an error on these records.";
+
 pub(super) fn report(report: &mut Report<'_>) {
+    let never_commit = groups_that_never_commit(report);
     for (group, line) in successions(report.profiles) {
-        let Some(core) = find_loop(&line, report.cluster) else { continue };
+        if never_commit.contains(&group) {
+            continue;
+        }
+        let may_have_failed =
+            |run: &Run| ends_abruptly(run, report.cluster) || leaves_without_commit(&run.outline);
+        let Some(core) = find_loop(&line, may_have_failed) else { continue };
         let stuck = stuck_accounts(group, &line[core.start], report.ledger);
         let runs = &line[widen(core, &line, &stuck)];
         if runs.iter().all(|run| report.cluster.coverage().is_whole(run.client)) {
@@ -85,12 +101,12 @@ fn widen(core: Range<usize>, line: &[Run], stuck: &[&ReaderAccount]) -> Range<us
     core.start - before..core.end + after
 }
 
-/// The longest stretch of runs that end abruptly, if enough of them were replaced. Its last run need not be.
-fn find_loop(line: &[Run], cluster: &Cluster) -> Option<Range<usize>> {
+/// The longest stretch of runs that have failed, if enough of them were replaced. Its last run need not be.
+fn find_loop(line: &[Run], has_failed: impl Fn(&Run) -> bool) -> Option<Range<usize>> {
     let mut longest = 0..0;
     let mut start = 0;
     for (index, run) in line.iter().enumerate() {
-        if !ends_abruptly(run, cluster) {
+        if !has_failed(run) {
             start = index + 1;
             continue;
         }
@@ -111,8 +127,6 @@ fn ends_abruptly(Run { client, outline }: &Run, cluster: &Cluster) -> bool {
         return false;
     }
     match outline.end {
-        // An exception often closes the consumer on its way out, which then leaves its group.
-        ClientEnd::LeftGroup => outline.first_records.is_some() && outline.last_commit.is_none(),
         // These never leave, but they commit when they are closed.
         ClientEnd::ClosedWithoutLeaving
             if outline.is_static || StreamsId::of(cluster.client(*client)).is_some() =>
@@ -140,17 +154,25 @@ fn describe(group: GroupKey, runs: &[Run], stuck: &[&ReaderAccount], report: &mu
     let names = std::collections::BTreeSet::from_iter(runs.iter().map(|run| cluster.client_name(run.client)));
     let noun = if names.len() == 1 { "Client" } else { "Clients" };
     let (ends, duration) = (runs.len(), evidence.duration());
-    let detail = format!("{noun} {} stopped abruptly {ends} times in {duration}.", listed(&names));
+    let has_left = |run: &Run| run.outline.end == ClientEnd::LeftGroup;
+    let were_rejected = runs.iter().all(|run| run.outline.was_rejected);
+    let (stopped, stops) = if were_rejected || runs.iter().any(has_left) {
+        ("stopped", "stops")
+    } else {
+        ("stopped abruptly", "abrupt stops")
+    };
+    let detail = format!("{noun} {} {stopped} {ends} times in {duration}.", listed(&names));
     let has_advanced = runs.iter().any(|run| run.outline.has_advanced);
     let have_all_fetched = runs.iter().all(|run| run.outline.first_records.is_some());
     let is_blocked = runs.iter().all(|run| ends_at_once(&run.outline))
         && (!stuck.is_empty() || have_all_fetched && !has_advanced);
     let obstacle = if is_blocked { find_obstacle(last.client, stuck, report) } else { None };
+    let is_at_one_record = leaves_at_one_record(runs, report);
     let application = report.applications.iter().find(|one| one.reader == Reader::Group(group));
     let end = report.end();
     let finding = report
         .add(&KIND, group, &evidence, detail)
-        .in_brief(format!("Restart loop, {ends} abrupt stops in {duration}"))
+        .in_brief(format!("Restart loop, {ends} {stops} in {duration}"))
         .with_figure(ends)
         .lacks_cause(KIND.action)
         .may_begin_at(runs[0].outline.started_at())
@@ -164,7 +186,22 @@ fn describe(group: GroupKey, runs: &[Run], stuck: &[&ReaderAccount], report: &mu
         finding.involves(application.clients.iter().copied().map(Key::Client));
         finding.involves(application.transactional_ids.iter().copied().map(Key::Transaction));
     }
-    let Some(Obstacle { partition, change, since }) = obstacle else { return };
+    if were_rejected {
+        finding
+            .and("Each run got an error, and none got an assignment.")
+            .because("The application stops when it cannot join its group.", "Fix the cause of that error.")
+            .unless_explained();
+        return;
+    }
+    if runs.iter().all(has_left) {
+        finding.and("Each run left the group.");
+    }
+    let Some(Obstacle { partition, change, since }) = obstacle else {
+        if !stuck.is_empty() && runs.iter().all(|run| leaves_without_commit(&run.outline)) {
+            explain_leaving(finding, is_at_one_record);
+        }
+        return;
+    };
     let which = if have_all_fetched { "" } else { " that got records" };
     let name = cluster.partition_name(partition);
     finding
@@ -179,10 +216,7 @@ fn describe(group: GroupKey, runs: &[Run], stuck: &[&ReaderAccount], report: &mu
         .involves([Key::Partition(partition)])
         .fact("topic", cluster.topic_name(partition.topic))
         .fact("examplePartition", partition.index)
-        .because(
-            "A crash loop. The application fails on these records after every restart.",
-            "Check the application log for an error on these records.",
-        );
+        .because(CRASH_LOOP, CHECK_RECORDS);
     let novelty = change.map_or(String::new(), |change| format!(", which include its first {change}"));
     finding.clue = Some(format!(
         "Each run of the consumer{which} ended right after receiving records from {name}{novelty}."
@@ -191,6 +225,21 @@ fn describe(group: GroupKey, runs: &[Run], stuck: &[&ReaderAccount], report: &mu
         finding.and(format!("These records include the consumer's first {change}."));
         finding.action = format!("{} {}", finding.action, remedy(change));
     }
+}
+
+/// States the cause if runs work for a while, and then leave without a commit.
+fn explain_leaving(finding: &mut Finding, is_at_one_record: bool) {
+    let clue = if is_at_one_record {
+        finding.because(CRASH_LOOP, CHECK_RECORDS);
+        "The last runs left the group after the same records, without a commit."
+    } else {
+        finding.because(
+            "The application never commits, or fails before its commit. Each run then reads the records again.",
+            "Check the application log for an error. If there is none, commit after processing and before closing.",
+        );
+        "No run committed the records that it received."
+    };
+    finding.and(clue).clue = Some(clue.to_owned());
 }
 
 /// Whether a run ends right after its first records, or right after its start if it gets none.
@@ -306,6 +355,19 @@ mod tests {
         assert!(!is_found(restarts(2, 10, false)));
         assert!(!is_found(restarts(5, 10, true)));
         assert!(!is_found(restarts(3, 400_000, false)));
+    }
+
+    #[test]
+    fn restarts_after_a_rejected_join_follow_from_it() {
+        let talk = checked().repeat(5, 4000, |talk, number| {
+            talk.metadata(51000 + number, "10.0.0.2", &[]);
+            talk.group(51000 + number, ("JoinGroup", 5), &[text("MemberId", "")], &[int("ErrorCode", 23)]);
+            talk.close(51000 + number, true);
+        });
+        let findings = talk.findings();
+        let restarts = findings.iter().find(|found| found.kind.id == "restart-loop").unwrap();
+        assert_eq!((findings[0].kind.id, restarts.cause), ("no-common-assignor", Some(0)));
+        assert!(!restarts.detail.contains("abrupt"), "{}", restarts.detail);
     }
 
     #[test]

@@ -101,7 +101,7 @@ def writes_input(claim: Claim, client: str, stated: str | None, topic: str) -> N
     require(stated in (None, true), f"{client} uses {true}")
 
 
-@says("restart-loop", r"Clients? {list:clients} stopped abruptly {n:ends} times in {time:durationMs}")
+@says("restart-loop", r"Clients? {list:clients} stopped (?:abruptly )?{n:ends} times in {time:durationMs}")
 def keeps_ending(claim: Claim) -> None:
     runs = [run for each in claim.facts["clients"].split(", ") for run in claim.truth.runs(each, claim.group_id)]
     stops = claim.truth.events(CLIENT_STOPS, claim.around, runs=runs)
@@ -109,6 +109,11 @@ def keeps_ending(claim: Claim) -> None:
     true = stops[-1].began - stops[0].began
     require(abs(true - claim.seconds("durationMs")) <= 1, f"that took {true:.2f} s")
     claim.credit(stops)
+
+
+@says("restart-loop", r"Each run left the group")
+def keeps_leaving(claim: Claim) -> None:
+    require(any(claim.truth.calls("LeaveGroup", "ConsumerGroupHeartbeat", run=run) for run in claim.runs), "none left")
 
 
 @says("restart-loop", r"A crash loop")
