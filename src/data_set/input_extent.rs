@@ -1,7 +1,7 @@
 //! How far an input of an export reaches, whatever its filters select. It says whether two exports can have the same
 //! rows, without a look at those.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::ops::RangeInclusive;
 
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::capture::{Endpoint, Message};
 use crate::protocol::codec::dates::nanoseconds;
-use crate::protocol::codec::record_batch::{batch_header, entry_start};
+use crate::protocol::codec::record_batch::{batch_header, entry, entry_start};
 use crate::protocol::decode::Frame;
 use crate::protocol::schema::Direction;
 use crate::query::rows::InputPiece;
@@ -39,12 +39,13 @@ pub(super) struct InputExtent {
     pub last_mark: Option<MessageMark>,
     /// The number of messages or batches.
     pub messages: u64,
-    /// The whole messages of frames, which have neither times nor offsets. Records of release 4.0 and earlier lack it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub frames: Option<FrameChecksum>,
-    /// The same with a last message that is truncated.
+    /// Its whole frames or batches, which have no times of capture. Records lack it for frames up to release 4.0, and
+    /// for segments up to 4.1.
+    #[serde(rename = "frames", default, skip_serializing_if = "Option::is_none")]
+    pub checksum: Option<StartChecksum>,
+    /// The same with a last one that is truncated.
     #[serde(skip)]
-    all_frames: FrameChecksum,
+    pub running_checksum: StartChecksum,
     /// In nanoseconds since 1970.
     times: Option<RangeInclusive<i64>>,
     /// Checksums of the addresses and ports of the brokers, since a filter can keep these out of the rows.
@@ -56,13 +57,14 @@ pub(super) struct InputExtent {
 /// Recognizes a captured message in another input. Unlike an id, it is cheap enough to compute for every message.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub(super) struct MessageMark {
-    time: i64,
+    pub time: i64,
     crc32: u32,
 }
 
-/// Stands for the first messages of a file of frames. Most clients begin with the same one.
+/// Stands for the first frames or batches of a file. Most clients begin with the same frame, and compaction can keep
+/// the first batch.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
-pub(super) struct FrameChecksum {
+pub(super) struct StartChecksum {
     pub messages: u64,
     crc32: u32,
 }
@@ -89,6 +91,10 @@ impl InputExtent {
 
     pub fn first_time(&self) -> Option<i64> {
         self.times.as_ref().map(|times| *times.start())
+    }
+
+    pub fn last_time(&self) -> Option<i64> {
+        self.times.as_ref().map(|times| *times.end())
     }
 
     /// The marks of its first and its last message.
@@ -122,13 +128,14 @@ impl InputExtent {
                         if message.direction == Direction::Request { message.to } else { message.from };
                     self.brokers.insert(checksum_of(&[broker]).finalize());
                 } else {
-                    self.add_frame(message);
+                    self.add_to_checksum(message.frame.bytes, is_truncated(message));
                 }
             }
             InputPiece::Batch { file, bytes, is_first } => {
                 if self.is_empty() {
                     self.first_message = id_of_segment(file, bytes, "");
                 }
+                self.add_to_checksum(bytes, entry(bytes).is_err());
                 let Some(offsets) = offsets_of(bytes) else { return };
                 match self.segments.last_mut() {
                     Some(segment) if !is_first => segment.offsets = hull(&segment.offsets, &offsets),
@@ -141,17 +148,13 @@ impl InputExtent {
         }
     }
 
-    fn add_frame(&mut self, message: &Message<'_>) {
-        let before = self.all_frames;
+    /// A file that is still being written can end within a frame or a batch.
+    fn add_to_checksum(&mut self, bytes: &[u8], is_truncated: bool) {
+        let before = self.running_checksum;
         let mut checksum = crc32fast::Hasher::new_with_initial(before.crc32);
-        checksum.update(message.frame.bytes);
-        self.all_frames = FrameChecksum { messages: before.messages + 1, crc32: checksum.finalize() };
-        // A file that is still being written can end within a message.
-        let Frame { bytes, sized } = message.frame;
-        let lacks_bytes = |(size, rest): (&[u8; 4], &[u8])| u32::from_be_bytes(*size) as usize > rest.len();
-        let is_truncated =
-            sized && message.not_kept == 0 && bytes.split_first_chunk().is_none_or(lacks_bytes);
-        self.frames = Some(if is_truncated { before } else { self.all_frames });
+        checksum.update(bytes);
+        self.running_checksum = StartChecksum { messages: before.messages + 1, crc32: checksum.finalize() };
+        self.checksum = Some(if is_truncated { before } else { self.running_checksum });
     }
 
     pub fn has_segments(&self) -> bool {
@@ -163,9 +166,9 @@ impl InputExtent {
         self.times.is_none() && self.segments.is_empty()
     }
 
-    /// Its messages so far, as a start of the file.
-    pub fn start_of_frames(&self) -> FrameChecksum {
-        self.all_frames
+    /// Whether an earlier release has recorded frames or segments without their checksum.
+    pub fn lacks_checksum(&self) -> bool {
+        self.times.is_none() && self.checksum.is_none()
     }
 
     /// The parts of its offsets or times that no earlier input has, in words.
@@ -223,29 +226,14 @@ impl InputExtent {
             && (self.messages == earlier.messages || self.has_segments())
             && self.times == earlier.times
             && self.segments == earlier.segments
-            && earlier.frames.is_none_or(|frames| Some(frames) == self.frames)
+            && earlier.checksum.is_none_or(|checksum| Some(checksum) == self.checksum)
     }
+}
 
-    /// Whether it is an earlier input again, which may have grown. `starts` has checksums of its first frames.
-    pub fn includes(&self, earlier: &InputExtent, starts: &HashSet<FrameChecksum>) -> bool {
-        if !self.shares_start(earlier) || self.messages < earlier.messages {
-            return false;
-        }
-        match (&self.times, &earlier.times) {
-            (Some(own), Some(theirs)) => contains(own, theirs),
-            (None, None) if earlier.has_only_frames() => {
-                earlier.frames.is_some_and(|frames| frames.messages == 0 || starts.contains(&frames))
-            }
-            (None, None) => earlier.segments.iter().all(|one| self.has_offsets(one)),
-            _ => false,
-        }
-    }
-
-    /// Whether its segments have some offsets without a gap between them.
-    fn has_offsets(&self, wanted: &SegmentOffsets) -> bool {
-        let own = self.segments.iter().filter(|segment| segment.partition == wanted.partition);
-        uncovered(&wanted.offsets, own.map(|segment| &segment.offsets)).is_empty()
-    }
+fn is_truncated(message: &Message<'_>) -> bool {
+    let Frame { bytes, sized } = message.frame;
+    let lacks_bytes = |(size, rest): (&[u8; 4], &[u8])| u32::from_be_bytes(*size) as usize > rest.len();
+    sized && message.not_kept == 0 && bytes.split_first_chunk().is_none_or(lacks_bytes)
 }
 
 impl MessageMark {

@@ -7,12 +7,14 @@
 //! A file is named after its first message, so the folders of several data sets can be merged. [`DataSet`] passes rows
 //! to the writers of `render/export/`, and `publication` decides whether their files are added.
 
+mod growing_input;
 mod input_extent;
 mod manifest;
 mod publication;
 mod run_inputs;
 mod stored;
 
+use std::collections::HashSet;
 use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
@@ -57,6 +59,14 @@ const HOUR: i64 = 3_600_000_000_000;
 /// The value of Hive's partition columns that stands for null.
 const NULL: &str = "__HIVE_DEFAULT_PARTITION__";
 
+/// The options of an export, as any text.
+pub struct ExportSelection {
+    /// Those that choose its rows and their values.
+    pub options: String,
+    /// Those of them that leave out rows; empty if there are none.
+    pub filters: String,
+}
+
 /// What an export writes, and where.
 pub struct Export {
     /// The directory of the data set.
@@ -69,15 +79,21 @@ pub struct Export {
     pub shape: Shape,
     /// The tables, each once.
     pub tables: Vec<Table>,
-    /// The options that choose its rows and their values, as any text.
-    pub options: String,
-    /// Those of them that leave out rows; empty if there are none.
-    pub filters: String,
+    /// Its options.
+    pub selection: ExportSelection,
+    /// Other options that select only a part of its rows.
+    pub narrower: Option<ExportSelection>,
+    /// Whether a filter selects by the numbers of messages or connections.
+    pub selects_by_number: bool,
     /// The names by which messages refer to its inputs.
     pub inputs: Vec<String>,
     /// The names of the captures or the inputs with frames, in the order of the reader. The parts of a file have one name.
     pub sources: Vec<String>,
-    /// Whether earlier exports are deleted if its inputs include theirs.
+    /// Those of the sources that are named after their connection.
+    pub flows: HashSet<String>,
+    /// Whether there are several segments, and one is outside of the directory of its partition.
+    pub has_loose_segments: bool,
+    /// Whether earlier exports are deleted if it has all their rows again.
     pub replaces: bool,
     /// Whether each file is added as soon as it is complete, because the input may have no end.
     pub is_live: bool,
@@ -89,11 +105,11 @@ impl Export {
     }
 
     fn options_id(&self) -> String {
-        id_of_options(&self.options)
+        id_of_options(&self.selection.options)
     }
 
     fn filters_id(&self) -> String {
-        id_of_options(&self.filters)
+        id_of_options(&self.selection.filters)
     }
 
     /// The folder for the rows of a table at a time, in nanoseconds since 1970.

@@ -5,12 +5,14 @@
 //! repeated for its missing files.
 
 mod refusals;
+mod replacement;
 
 use std::collections::{BTreeMap, HashSet};
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use super::growing_input::EarlierEnds;
 use super::input_extent::{InputExtent, MessageMark};
 use super::manifest::{self, FileContent, ListedFile, Manifest};
 use super::run_inputs::RunInputs;
@@ -74,7 +76,7 @@ struct KnownMessage {
 impl Publication {
     pub fn new(export: Export) -> Publication {
         Publication {
-            inputs: RunInputs::new(export.sources.clone(), export.is_live),
+            inputs: RunInputs::new(&export),
             export,
             known: BTreeMap::new(),
             stop: None,
@@ -86,7 +88,7 @@ impl Publication {
 
     /// Sees a message or a batch. A stream is stopped with [`InputPiece::NO_MORE`] before it repeats an earlier input.
     pub fn see(&mut self, piece: InputPiece<'_>) -> io::Result<()> {
-        let is_first = self.inputs.whole.is_empty();
+        let is_first = self.inputs.whole.extent.is_empty();
         let mark = match piece {
             InputPiece::Message(message) => MessageMark::of(message),
             InputPiece::Batch { .. } => None,
@@ -94,8 +96,7 @@ impl Publication {
         if is_first {
             let earlier = self.earlier()?;
             self.known = self.known_messages(&earlier);
-            let extents = earlier.iter().flat_map(Manifest::input_extents);
-            self.inputs.frame_counts = extents.filter_map(|input| Some(input.frames?.messages)).collect();
+            self.inputs.earlier_ends = EarlierEnds::of(&earlier);
         }
         let known = mark.and_then(|mark| self.known.get(&mark));
         if self.export.is_live && self.stop.is_none() {
@@ -112,7 +113,7 @@ impl Publication {
     pub fn end_input(&mut self, read: io::Result<()>) -> io::Result<()> {
         self.inputs.is_open = false;
         let Some(KnownMessage { export, is_first }) = self.stop.take() else { return read };
-        if is_first && !self.inputs.whole.is_empty() {
+        if is_first && !self.inputs.whole.extent.is_empty() {
             self.changes.stopped = Some(format!(
                 "stopped at the first message of {export}, and kept the rows before it; for the rest, use a new directory"
             ));
@@ -134,7 +135,7 @@ impl Publication {
         let earlier = self.earlier()?;
         self.judge(&[], &[], &earlier)?;
         for table in self.export.tables.iter().copied() {
-            let folder = self.export.folder_of(table, self.inputs.whole.first_time());
+            let folder = self.export.folder_of(table, self.inputs.whole.extent.first_time());
             self.refuse_unlisted(&folder, &self.listed(&earlier))?;
             self.refuse_other_columns(table, &[])?;
         }
@@ -143,6 +144,10 @@ impl Publication {
 
     /// Adds a file of a stream. Another export may have come since its first message.
     pub fn add_of_stream(&mut self, file: NewFile) -> io::Result<()> {
+        // An input that is still being read can turn out to differ.
+        if !self.inputs.is_open {
+            self.refuse_doubles()?;
+        }
         let _lock = self.lock();
         let earlier = self.earlier()?;
         self.judge(&[], &[], &earlier)?;
@@ -151,20 +156,19 @@ impl Publication {
 
     /// Adds all files of an export, or none.
     pub fn add_all(&mut self, mut files: Vec<NewFile>) -> io::Result<()> {
-        self.refuse_replicas()?;
+        self.refuse_doubles()?;
         let _lock = self.lock();
         let earlier = self.earlier()?;
         let same_in = |table: &Table| earlier.iter().find(|other| self.is_same(*table, &files, other));
         let repeated = Vec::from_iter(self.export.tables.iter().filter_map(same_in));
         let replaced = self.judge(&files, &repeated, &earlier)?;
-        // A table that gets no file can have the columns of an earlier release.
+        self.refuse_misfits(&files, &repeated, &replaced, &earlier)?;
         for same in &repeated {
             if self.has_all_files(same) {
                 files.retain(|file| file.table.name() != same.table);
                 self.changes.kept += same.files.len() as u64;
             }
         }
-        self.refuse_misfits(&files, &replaced, &earlier)?;
         self.publish(files, &repeated, &replaced, &earlier).map_err(|error| {
             let has_new_files =
                 self.changes.kept > 0 || self.changes.written.iter().any(|table| table.files > 0);
@@ -253,22 +257,22 @@ impl Publication {
         }
         let is_completed =
             self.has_all_files(other) || old.map(|file| file.rows).eq(new.map(|file| file.rows));
-        is_completed && self.differs_only_by_release(other)
+        let is_replaced = || self.export.replaces && self.can_replace(files, other).is_ok();
+        is_completed && self.differs_only_by_release(other) && !is_replaced()
     }
 
     /// Whether another release has exported the same inputs with the same options. Within one release, other bytes
     /// mean that something has changed, such as a schema.
     fn differs_only_by_release(&self, other: &Manifest) -> bool {
         // Without a checksum, little but their names tells files of frames apart. Text has no version to excuse a difference.
-        let lacks_checksum = other.extent.has_only_frames() && other.extent.frames.is_none();
+        let lacks_checksum = other.extent.has_only_frames() && other.extent.lacks_checksum();
         if lacks_checksum && (other.inputs != self.export.inputs || self.export.format != FileFormat::Parquet)
         {
             return false;
         }
         other.release != manifest::RELEASE
             && other.options == self.export.options_id()
-            && self.inputs.whole.matches(&other.extent)
-            && !(self.export.replaces && self.inputs.include(other))
+            && self.inputs.whole.extent.matches(&other.extent)
     }
 
     fn listed<'m>(&self, manifests: impl IntoIterator<Item = &'m Manifest>) -> HashSet<PathBuf> {
@@ -290,7 +294,7 @@ impl Publication {
             manifest.files.push(ListedFile { path: parts.join("/"), content: file.content });
             taken.insert(path);
         }
-        manifest.extent = self.inputs.whole.clone();
+        manifest.extent = self.inputs.whole.extent.clone();
         manifest.input_extents = self.inputs.extents();
         manifest.write(self.access)?;
         self.own.push(manifest);

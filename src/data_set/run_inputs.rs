@@ -1,9 +1,16 @@
 //! The inputs of a running export, and what they have in common with those of an earlier one.
 
+mod doubles;
+
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::Path;
 
-use super::input_extent::{FrameChecksum, InputExtent, MessageMark, Overlap, Partition};
+pub(super) use self::doubles::Double;
+
+use self::doubles::{Content, SeenBatches};
+use super::Export;
+use super::growing_input::{EarlierEnds, GrowingInput};
+use super::input_extent::{InputExtent, MessageMark, Overlap, Partition};
 use super::manifest::Manifest;
 use crate::query::rows::InputPiece;
 use crate::support::escape;
@@ -12,13 +19,16 @@ use crate::support::escape;
 #[derive(Default)]
 pub(super) struct RunInputs {
     /// All of them together.
-    pub whole: InputExtent,
+    pub whole: GrowingInput,
     /// Whether a stream can still bring more.
     pub is_open: bool,
-    /// The numbers of whole messages in earlier files of frames.
-    pub frame_counts: HashSet<u64>,
+    pub earlier_ends: EarlierEnds,
     /// The names of the captures, or of the inputs with frames.
     sources: Vec<String>,
+    /// See [`Export::flows`].
+    flows: HashSet<String>,
+    /// Only if there are segments whose partition is unknown.
+    batches: Option<SeenBatches>,
     /// Those that have a message or a batch.
     each: Vec<RunInput>,
     /// Indexes of `each`. A broker has too many segments to compare all pairs.
@@ -29,27 +39,10 @@ pub(super) struct RunInputs {
 struct RunInput {
     /// As the user has given it.
     name: String,
-    extent: InputExtent,
+    read: GrowingInput,
     /// Its messages with which an earlier input begins or ends.
     known: BTreeSet<MessageMark>,
-    /// The checksums of its first frames, for each of the [`RunInputs::frame_counts`].
-    starts: HashSet<FrameChecksum>,
-}
-
-impl RunInput {
-    fn repeats(&self, other: &RunInput) -> bool {
-        // The records of a snapshot are numbered from 0, like those of the log beside it.
-        let is_of_same_log = || {
-            self.extent.partition().is_some()
-                && Path::new(&self.name).parent() == Path::new(&other.name).parent()
-                && !self.extent.shares_start(&other.extent)
-        };
-        self.extent.shares_offsets(&other.extent) && !is_of_same_log()
-    }
-
-    fn includes(&self, earlier: &InputExtent) -> bool {
-        self.extent.includes(earlier, &self.starts)
-    }
+    content: Content,
 }
 
 /// An input that might repeat rows of an earlier one.
@@ -64,8 +57,14 @@ pub(super) struct Conflict<'c> {
 }
 
 impl RunInputs {
-    pub fn new(sources: Vec<String>, is_open: bool) -> RunInputs {
-        RunInputs { sources, is_open, ..RunInputs::default() }
+    pub fn new(export: &Export) -> RunInputs {
+        RunInputs {
+            sources: export.sources.clone(),
+            flows: export.flows.clone(),
+            batches: export.has_loose_segments.then(SeenBatches::default),
+            is_open: export.is_live,
+            ..RunInputs::default()
+        }
     }
 
     pub fn count(&self) -> usize {
@@ -73,7 +72,7 @@ impl RunInputs {
     }
 
     pub fn extents(&self) -> Vec<InputExtent> {
-        self.each.iter().map(|input| input.extent.clone()).collect()
+        self.each.iter().map(|input| input.read.extent.clone()).collect()
     }
 
     /// Adds a message or a batch. `is_known` is whether an earlier input begins or ends with it.
@@ -94,16 +93,13 @@ impl RunInputs {
                 self.begin(name, file.topic.clone().zip(file.partition))
             }
         };
-        self.whole.add(piece, mark);
+        self.whole.add(piece, mark, &self.earlier_ends);
         let input = &mut self.each[index];
-        input.extent.add(piece, mark);
+        input.read.add(piece, mark, &self.earlier_ends);
         if is_known {
             input.known.extend(mark);
         }
-        let start = input.extent.start_of_frames();
-        if self.frame_counts.contains(&start.messages) {
-            input.starts.insert(start);
-        }
+        self.add_content(index, piece);
     }
 
     /// The inputs that might repeat rows of an export.
@@ -113,7 +109,7 @@ impl RunInputs {
         let mut conflicts = Vec::new();
         for earlier in export.input_extents() {
             for index in self.candidates(earlier) {
-                let RunInput { name, extent, known, .. } = &self.each[index];
+                let RunInput { name, read: GrowingInput { extent, .. }, known, .. } = &self.each[index];
                 let overlap = if extent.shares_offsets(earlier) {
                     Overlap::Offsets
                 } else if extent.shares_end(earlier) || earlier.ends().any(|end| known.contains(&end)) {
@@ -129,40 +125,29 @@ impl RunInputs {
         conflicts
     }
 
-    /// The names of two segments with the same offsets, such as those of two replicas.
-    pub fn find_replicas(&self) -> Option<[&str; 2]> {
-        for (index, input) in self.each.iter().enumerate().filter(|(_, input)| input.extent.has_segments()) {
-            let mut earlier = self.candidates(&input.extent).into_iter().filter(|other| *other < index);
-            if let Some(other) = earlier.find(|other| input.repeats(&self.each[*other])) {
-                return Some([&self.each[other].name, &input.name]);
-            }
-        }
-        None
-    }
-
-    /// Whether all inputs of an export are among these, as they were or grown.
-    pub fn include(&self, export: &Manifest) -> bool {
+    /// Whether each input of an export is the start of one of these.
+    pub fn start_with_those_of(&self, export: &Manifest) -> bool {
         if export.input_extents.is_empty() {
-            return self.whole.includes(&export.extent, &HashSet::new());
+            return self.whole.starts_with(&export.extent);
         }
         // Several files of frames can begin alike, and each needs a counterpart of its own.
         let mut used = HashSet::new();
         export.input_extents.iter().all(|earlier| {
-            let fits = |index: &usize| !used.contains(index) && self.each[*index].includes(earlier);
+            let fits = |index: &usize| !used.contains(index) && self.each[*index].read.starts_with(earlier);
             let fitting = self.candidates(earlier).into_iter().filter(fits);
-            let shortest = fitting.min_by_key(|index| self.each[*index].extent.messages);
+            let shortest = fitting.min_by_key(|index| self.each[*index].read.extent.messages);
             shortest.is_some_and(|index| used.insert(index))
         })
     }
 
     /// The parts of an input that the earlier inputs in its conflicts lack or may lack, in words.
     pub fn parts_beyond(&self, index: usize, earlier: &[&InputExtent]) -> Vec<String> {
-        let input = &self.each[index];
+        let input = &self.each[index].read;
         let extent = &input.extent;
         if extent.has_only_frames() {
-            let included = earlier.iter().filter(|one| input.includes(one));
-            return match included.filter_map(|one| one.frames).map(|frames| frames.messages).max() {
-                Some(count) if Some(count) == extent.frames.map(|own| own.messages) => Vec::new(),
+            let included = earlier.iter().filter(|one| input.starts_with(one));
+            return match included.filter_map(|one| one.checksum).map(|checksum| checksum.messages).max() {
+                Some(count) if Some(count) == extent.checksum.map(|own| own.messages) => Vec::new(),
                 Some(count) => vec![format!("the messages after the first {count}")],
                 None => vec!["any messages that differ from the exported ones".to_owned()],
             };
@@ -177,12 +162,12 @@ impl RunInputs {
 
     fn begin(&mut self, name: String, partition: Option<Partition>) -> usize {
         let index = self.each.len();
-        let mut extent = InputExtent::default();
+        let mut read = GrowingInput::default();
         // A data set may be shared, so it has no directories.
-        extent.name = Path::new(&name).file_name().unwrap_or_default().to_string_lossy().into_owned();
+        read.extent.name = Path::new(&name).file_name().unwrap_or_default().to_string_lossy().into_owned();
         self.by_partition.entry(partition).or_default().push(index);
         self.by_name.insert(name.clone(), index);
-        self.each.push(RunInput { name, extent, known: BTreeSet::new(), starts: HashSet::new() });
+        self.each.push(RunInput { name, read, known: BTreeSet::new(), content: Content::default() });
         index
     }
 

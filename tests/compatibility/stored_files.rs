@@ -99,6 +99,40 @@ fn an_export_of_an_earlier_release_can_be_repeated() {
     }
 }
 
+#[test]
+fn a_grown_capture_replaces_an_export_of_an_earlier_release_but_a_grown_segment_does_not() {
+    let inputs = tempfile::tempdir().unwrap();
+    let mut capture = fs::read(samples().join("captures/java_errors.pcap")).unwrap();
+    // The packets of another capture follow, an hour after their time.
+    let other = fs::read(samples().join("captures/java_codecs.pcap")).unwrap();
+    let mut packets = &other[24..];
+    while !packets.is_empty() {
+        let [seconds, len] = [0, 8].map(|at| u32::from_le_bytes(packets[at..at + 4].try_into().unwrap()));
+        let (packet, rest) = packets.split_at(16 + len as usize);
+        capture.extend((seconds + 3600).to_le_bytes());
+        capture.extend(&packet[4..]);
+        packets = rest;
+    }
+    fs::write(inputs.path().join("grown.pcap"), capture).unwrap();
+    let name = "orders-0/00000000000000000000.log";
+    let first = fs::read(samples().join(name)).unwrap();
+    let second = [&6_i64.to_be_bytes(), &first[8..]].concat();
+    fs::create_dir(inputs.path().join("orders-0")).unwrap();
+    fs::write(inputs.path().join(name), [first, second].concat()).unwrap();
+    for release in ["3.0.0-bdec66b1", "4.0.0-62d416f7", "4.1.0-7502ef03"] {
+        for (name, input, status) in [("data_set", "grown.pcap", 0), ("records_parquet", "orders-0", 2)] {
+            let folder = tempfile::tempdir().unwrap();
+            copy_directory(&stored(release).join(name), folder.path());
+            let before = files_below(folder.path());
+            let mut command = kdissect(["export", "--host-name", "sample", "--replace", "-o"]);
+            let ran = command.arg(folder.path()).arg(inputs.path().join(input)).run();
+            assert_eq!(ran.status, status, "{release}/{name}: {}", ran.errors);
+            assert_eq!(ran.errors.contains("without a checksum"), status == 2, "{}", ran.errors);
+            assert_eq!(before.iter().all(|file| file.exists()), status == 2, "{release}/{name}");
+        }
+    }
+}
+
 /// The addresses, client ids, topics and ids of all messages of a capture.
 fn names(capture: &Path) -> Vec<String> {
     let describe = |found: kdissect::CapturedMessage| {

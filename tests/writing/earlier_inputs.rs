@@ -10,19 +10,19 @@ use kdissect::protocol::encode::records::encode;
 use serde_json::Value;
 
 use crate::common::conversation::{Conversation, produce};
+use crate::common::files_below;
 use crate::common::program::{Ran, Run, kdissect};
-use crate::common::{files_below, seed};
 
 /// Twenty minutes, so that a few messages fill the files of several hours.
-const STEP: i64 = 1_200_000;
+pub(super) const STEP: i64 = 1_200_000;
 
-struct DataSet {
+pub(super) struct DataSet {
     folder: tempfile::TempDir,
 }
 
 impl DataSet {
     /// Has three rotated captures, their merged form, one that has grown, and one of a second listener.
-    fn new() -> DataSet {
+    pub fn new() -> DataSet {
         let set = DataSet { folder: tempfile::tempdir().unwrap() };
         for (name, steps) in [("a", 1..5), ("b", 5..9), ("c", 9..13), ("abc", 1..13), ("c2", 9..15)] {
             set.capture(name, 9092, steps.map(|step| step * STEP));
@@ -31,12 +31,12 @@ impl DataSet {
         set
     }
 
-    fn path(&self, name: &str) -> PathBuf {
+    pub fn path(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }
 
     /// Writes a capture with a record at each time, in milliseconds. The requests still wait for their responses.
-    fn capture(&self, name: &str, listener: u16, times: impl IntoIterator<Item = i64>) {
+    pub fn capture(&self, name: &str, listener: u16, times: impl IntoIterator<Item = i64>) {
         let mut conversation = Conversation::default();
         let mut clients = Vec::new();
         for time in times {
@@ -59,13 +59,13 @@ impl DataSet {
         fs::write(self.path(name), file).unwrap();
     }
 
-    fn frames(&self, name: &str, ids: Range<i32>) {
+    pub fn frames(&self, name: &str, ids: Range<i32>) {
         let frames = ids.flat_map(|id| produce(id, 0, &[&format!("frame-{id}")]));
         fs::write(self.path(name), Vec::from_iter(frames)).unwrap();
     }
 
     /// Writes a segment with a batch for each offset. The name ends with its base offset.
-    fn segment(&self, name: &str, offsets: Range<i64>) {
+    pub fn segment(&self, name: &str, offsets: impl IntoIterator<Item = i64>) {
         let (folder, base) = name.rsplit_once('/').unwrap();
         let mut bytes = Vec::new();
         for offset in offsets {
@@ -94,7 +94,7 @@ impl DataSet {
     }
 
     /// An input such as `<a` comes through a pipe.
-    fn export(&self, line: &str) -> Ran {
+    pub fn export(&self, line: &str) -> Ran {
         let mut command = kdissect(["export", "--format", "ndjson", "--tables", "records", "-o", "set"]);
         command.current_dir(&self.folder);
         let Some(line) = line.strip_prefix('<') else { return command.args(line.split(' ')).run() };
@@ -104,7 +104,7 @@ impl DataSet {
     }
 
     /// The values of all records, none of which may be there twice.
-    fn values(&self) -> BTreeSet<String> {
+    pub fn values(&self) -> BTreeSet<String> {
         let mut values = BTreeSet::new();
         if !self.path("set/records").exists() {
             return values;
@@ -119,7 +119,7 @@ impl DataSet {
     }
 
     /// Runs exports, each with its status and the number of rows after it. Returns what the last one has said.
-    fn expect(&self, steps: &[(&str, i32, usize)]) -> String {
+    pub fn expect(&self, steps: &[(&str, i32, usize)]) -> String {
         let mut errors = String::new();
         for (line, status, rows) in steps {
             let ran = self.export(line);
@@ -129,37 +129,11 @@ impl DataSet {
         errors
     }
 
-    fn edit_records(&self, edit: impl Fn(&mut serde_json::Map<String, Value>)) {
+    pub fn edit_records(&self, edit: impl Fn(&mut serde_json::Map<String, Value>)) {
         for path in files_below(&self.path("set/_exports")) {
             let mut record: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
             edit(record.as_object_mut().unwrap());
             fs::write(path, record.to_string()).unwrap();
-        }
-    }
-}
-
-#[test]
-#[ignore = "slow"]
-fn no_sequence_loses_or_doubles_a_row_and_all_advice_works() {
-    let mut random = fastrand::Rng::with_seed(seed());
-    let lines = ["a", "b", "c", "a c", "a b", "b c2", "c2", "abc", "other", "a other", "<a", "<abc", "<c2"];
-    for _ in 0..8 {
-        let set = DataSet::new();
-        for _ in 0..5 {
-            let inputs = random.choice(lines).unwrap();
-            let options = random.choice(["", " --replace", " --replace --topic typo"]).unwrap();
-            let before = set.values();
-            let mut ran = set.export(&format!("{inputs}{options}"));
-            if ran.errors.contains("pass --replace") {
-                ran = set.export(&format!("{inputs} --replace"));
-                assert_eq!(ran.status, 0, "{inputs}: {}", ran.errors);
-            } else if ran.errors.contains("leave out") {
-                let named = ran.errors.split_once("doubled by ").unwrap().1.split_once(':').unwrap().0;
-                let rest = inputs.split(' ').filter(|input| named.split(", ").all(|name| name != *input));
-                ran = set.export(&Vec::from_iter(rest).join(" "));
-                assert_eq!(ran.status, 0, "{inputs}: {}", ran.errors);
-            }
-            assert!(before.is_subset(&set.values()), "{inputs}{options}: {}", ran.errors);
         }
     }
 }
@@ -260,19 +234,6 @@ fn frames_replace_only_a_file_that_they_begin_with() {
     set.edit_records(|record| _ = record["inputExtents"][0].as_object_mut().unwrap().remove("frames"));
     let said = set.expect(&[("grown --replace", 0, 3), ("longer --replace", 2, 3)]);
     assert!(said.contains("without a checksum"), "{said}");
-}
-
-#[test]
-fn replacing_is_advised_only_if_no_filter_drops_exported_rows() {
-    let set = DataSet::new();
-    set.expect(&[("c --from 30m", 0, 2)]);
-    for (line, is_advised) in
-        [("c --to 30m", false), ("c2 --first 7", false), ("c2 --from 30m --exact-values", true), ("c", true)]
-    {
-        let said = set.expect(&[(line, 2, 2)]);
-        assert_eq!(said.contains("--replace"), is_advised, "{line}: {said}");
-        assert!(said.contains("a new directory"), "{said}");
-    }
 }
 
 #[test]

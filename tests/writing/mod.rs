@@ -6,6 +6,7 @@ mod data_sets;
 mod earlier_inputs;
 mod overlapping_exports;
 pub mod production;
+mod replaced_exports;
 #[cfg(unix)]
 mod safe_output;
 mod scrub;

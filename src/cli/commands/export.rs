@@ -19,9 +19,9 @@ use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, print, say, written};
 use crate::cli::{budget, signals};
 use kdissect::capture::{NeededNames, Reach};
-use kdissect::data_set::{Changes, DataSet, Export, FileFormat, Written};
+use kdissect::data_set::{Changes, DataSet, Export, ExportSelection, FileFormat, Written};
 use kdissect::query::Filter;
-use kdissect::query::expression::Names;
+use kdissect::query::expression::{Column, Names, Query};
 use kdissect::query::rows::{RowSelection, Table};
 use kdissect::render::export::{CellRows, Shape, TextFormat, TextRows};
 use kdissect::render::lists::record_as_json;
@@ -74,7 +74,7 @@ pub struct ExportArgs {
     #[arg(long, value_name = "NAME", help_heading = "Output")]
     pub host_name: Option<String>,
 
-    /// Delete earlier exports whose inputs are all among these, such as that of a capture that has grown
+    /// Delete earlier exports whose rows this one has again, such as that of a capture that has grown
     #[arg(long, help_heading = "Output")]
     pub replace: bool,
 
@@ -189,20 +189,24 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
                 Some(name) => name.clone(),
                 None => gethostname::gethostname().to_string_lossy().into_owned(),
             };
+            refuse_repeated_frames(&input, &args.capture.files)?;
+            let selection_with = |whole_messages| export_selection(args, has_filter, whole_messages);
+            let filter = &selection.filter;
+            let is_wider = args.whole_messages && !filter.query.as_ref().is_some_and(Query::negates_rows);
+            let logs = Vec::from_iter(input.others.iter().filter_map(|input| input.log()));
             let export = Export {
                 folder: folder.to_owned(),
                 host,
                 format,
                 shape,
                 tables: tables.clone(),
-                options: options(args),
-                filters: if has_filter {
-                    format!("{} {}", args.capture.selection(), args.whole_messages)
-                } else {
-                    String::new()
-                },
+                selection: selection_with(args.whole_messages),
+                narrower: is_wider.then(|| selection_with(false)),
+                selects_by_number: selects_by_number(filter),
                 inputs: input_names(&args.capture.files),
                 sources: source_names(&input, &args.capture.files),
+                flows: input.flow_names(),
+                has_loose_segments: logs.len() > 1 && logs.iter().any(|log| log.file.partition.is_none()),
                 replaces: args.replace,
                 is_live: !input.has_logs() && !input.is_files(),
             };
@@ -266,11 +270,34 @@ fn needed_names(tables: &[Table], reach: Reach) -> Option<NeededNames> {
     (tables != [Table::Messages]).then(|| NeededNames::of_rows(reach))
 }
 
-/// The options that choose the rows and their values.
-fn options(args: &ExportArgs) -> String {
-    let ExportArgs { whole_messages, exact_values, show_secrets, capture, .. } = args;
+/// The options that choose the rows and their values. Stored data sets have hashes of these texts, so they
+/// must not change.
+fn export_selection(args: &ExportArgs, has_filter: bool, whole_messages: bool) -> ExportSelection {
+    let ExportArgs { exact_values, show_secrets, capture, .. } = args;
     let CaptureArgs { schemas, values, .. } = capture;
-    format!("{} {whole_messages} {exact_values} {show_secrets} {schemas:?} {values:?}", capture.selection())
+    let filters = format!("{} {whole_messages}", capture.selection());
+    ExportSelection {
+        options: format!("{filters} {exact_values} {show_secrets} {schemas:?} {values:?}"),
+        filters: if has_filter { filters } else { String::new() },
+    }
+}
+
+fn selects_by_number(filter: &Filter) -> bool {
+    let is_number = |column: &Column| column.is("number") || column.is("connection");
+    !filter.numbers.is_empty()
+        || !filter.connections.is_empty()
+        || filter.query.as_ref().is_some_and(|query| query.columns().iter().any(is_number))
+}
+
+/// Refuses a file of frames that is given twice. A data set would take the two for parts of one input.
+fn refuse_repeated_frames(inputs: &Inputs, files: &[PathBuf]) -> Result<(), Error> {
+    let mut seen = HashSet::new();
+    match files.iter().find(|path| !seen.insert(*path)) {
+        Some(path) if !inputs.has_packets() && !inputs.has_logs() => {
+            Err(Error(format!("rows could be doubled by {}: it is given twice", escape::file_name(path))))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// The names of the inputs. A data set may be shared, so they have no directories.

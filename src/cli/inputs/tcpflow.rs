@@ -1,8 +1,9 @@
 //! The files of tcpflow, which writes one for each direction of a connection. A shell sorts them by address, so the
 //! responses can come before their requests, and far from them.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
+use super::Inputs;
 use super::sources::{EMBEDDED, Input};
 use kdissect::input::conversation::Reason;
 use kdissect::input::frames::Stated;
@@ -15,6 +16,13 @@ use kdissect::support::budget::Budget;
 const PORT_LEN: usize = 5;
 /// The number of frames of a file that show whether it has requests.
 const SAMPLED_FRAMES: u64 = 3;
+
+impl Inputs {
+    /// The names of the inputs that tcpflow has written.
+    pub fn flow_names(&self) -> HashSet<String> {
+        self.names().filter(|name| FlowName::parse(name).is_some()).map(str::to_owned).collect()
+    }
+}
 
 /// Puts the two files of each connection next to each other, the requests first. Other inputs keep their order.
 pub(super) fn in_order(inputs: Vec<Input>) -> Vec<Input> {

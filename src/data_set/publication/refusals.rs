@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use super::replacement::Obstacle;
 use super::{NewFile, Publication};
 use crate::data_set::input_extent::{InputExtent, Overlap};
 use crate::data_set::manifest::Manifest;
-use crate::data_set::run_inputs::Conflict;
+use crate::data_set::run_inputs::{Conflict, Double};
 use crate::data_set::{Export, about, stored};
 use crate::query::rows::Table;
 use crate::render::export::id_of_options;
@@ -29,7 +30,7 @@ impl Publication {
         let mut all_conflicts = Vec::new();
         let mut replaceable = Vec::new();
         let mut cause = None;
-        let mut can_replace = !files.is_empty();
+        let mut obstacle = None;
         for other in earlier {
             let mut conflicts = self.inputs.conflicts(other, other.host == host);
             // A short input can lie within one that was rightly added after it.
@@ -41,53 +42,63 @@ impl Publication {
             if repeated.iter().any(|same| same.path == other.path) {
                 continue;
             }
-            if self.inputs.include(other) {
-                replaceable.push(other);
-                cause.get_or_insert(conflicts[0]);
-            } else {
-                can_replace = false;
-                cause = Some(conflicts[0]);
+            match self.can_replace(files, other) {
+                Ok(()) => {
+                    replaceable.push(other);
+                    cause.get_or_insert(conflicts[0]);
+                }
+                Err(found) => {
+                    obstacle = Some(found);
+                    cause = Some(conflicts[0]);
+                }
             }
         }
         let Some(cause) = cause else { return Ok(Vec::new()) };
-        if can_replace && self.export.replaces {
+        if obstacle.is_none() && self.export.replaces {
             return Ok(replaceable);
         }
         let names = BTreeSet::from_iter(all_conflicts.iter().map(|conflict: &Conflict<'_>| conflict.name));
         let mut advice = Vec::new();
         let mut losses = String::new();
-        if names.len() < self.inputs.count() && self.refuse_misfits(files, &[], earlier).is_ok() {
+        if names.len() < self.inputs.count() && self.refuse_misfits(files, repeated, &[], earlier).is_ok() {
             advice.push(if names.len() == 1 { "leave out that input" } else { "leave out those inputs" });
             losses = self.losses(&all_conflicts, files);
         }
         advice.push("use a new directory");
-        let keeps_rows =
-            self.export.filters.is_empty() || replaceable.iter().all(|other| self.has_filters_of(other));
-        if can_replace && keeps_rows && self.refuse_misfits(files, &replaceable, earlier).is_ok() {
+        if obstacle.is_none() && self.refuse_misfits(files, repeated, &replaceable, earlier).is_ok() {
             advice.push("pass --replace to delete the earlier export");
         }
         let reason = self.reason_for(&cause, if names.len() == 1 { "it" } else { cause.name });
         let names = escape::line(&Vec::from_iter(names).join(", ")).to_string();
-        let unreplaced = self.why_unreplaced(files, &cause);
+        let unreplaced = match obstacle.map(Obstacle::reason) {
+            Some(reason) if self.export.replaces => format!("; nothing was replaced, since {reason}"),
+            _ => String::new(),
+        };
         let advice = advice.join(", or ");
         Err(io::Error::other(format!(
             "rows could be doubled by {names}: {reason}{unreplaced}; {advice}{losses}"
         )))
     }
 
-    /// Refuses inputs that repeat each other's offsets.
-    pub(super) fn refuse_replicas(&self) -> io::Result<()> {
-        let Some([first, second]) = self.inputs.find_replicas() else { return Ok(()) };
-        Err(io::Error::other(format!(
-            "rows could be doubled by {}: it has offsets of {}; export one replica of each partition, from a directory \
-             named TOPIC-PARTITION, or use a new directory for each replica",
-            escape::line(second),
-            escape::line(first)
-        )))
-    }
-
-    fn has_filters_of(&self, other: &Manifest) -> bool {
-        other.options == self.export.options_id() || other.filters == self.export.filters_id()
+    /// Refuses inputs that repeat each other.
+    pub(super) fn refuse_doubles(&self) -> io::Result<()> {
+        const ONE_COPY: &str = "export one copy of each segment, or use a new directory for each replica";
+        let (name, relation, other, advice) = match self.inputs.find_double() {
+            None => return Ok(()),
+            Some(Double::Start([shorter, longer])) => {
+                (shorter, "is the start of", longer, "leave it out, or use a new directory for each")
+            }
+            Some(Double::FirstFrames([shorter, longer])) => (
+                shorter,
+                "begins with the same messages as",
+                longer,
+                "export only one of them to this directory",
+            ),
+            Some(Double::Offsets([first, second])) => (second, "has offsets of", first, ONE_COPY),
+            Some(Double::Batch([first, second])) => (second, "has records of", first, ONE_COPY),
+        };
+        let [name, other] = [name, other].map(escape::line);
+        Err(io::Error::other(format!("rows could be doubled by {name}: it {relation} {other}; {advice}")))
     }
 
     /// The part of a refusal that says what the data set will lack if the inputs with conflicts are left out.
@@ -132,28 +143,18 @@ impl Publication {
         format!("{} {relation} {}", escape::line(subject), self.name_of(conflict.export, conflict.earlier))
     }
 
-    /// The part of a refusal that says why `--replace` has not helped.
-    fn why_unreplaced(&self, files: &[NewFile], cause: &Conflict<'_>) -> &'static str {
-        if !self.export.replaces {
-            ""
-        } else if self.export.is_live {
-            "; a pipe replaces nothing"
-        } else if files.is_empty() {
-            "; nothing was replaced, since this export has no rows"
-        } else if cause.earlier.has_only_frames() && cause.earlier.frames.is_none() {
-            "; nothing was replaced, since an earlier release wrote that record without a checksum of the frames"
-        } else {
-            "; nothing was replaced, since an input of that export is missing, has changed or has become shorter"
-        }
-    }
-
     /// Refuses new files that do not go with the files that stay.
     pub(super) fn refuse_misfits(
         &self,
         files: &[NewFile],
+        repeated: &[&Manifest],
         replaced: &[&Manifest],
         earlier: &[Manifest],
     ) -> io::Result<()> {
+        // A table that gets no file can have the columns of an earlier release.
+        let complete = Vec::from_iter(repeated.iter().filter(|same| self.has_all_files(same)));
+        let is_added = |file: &&NewFile| complete.iter().all(|same| same.table != file.table.name());
+        let files = Vec::from_iter(files.iter().filter(is_added));
         let listed = self.listed(earlier);
         for folder in BTreeSet::from_iter(files.iter().filter_map(|file| file.pending.target().parent())) {
             self.refuse_unlisted(folder, &listed)?;

@@ -1,9 +1,12 @@
 //! The files in a directory of a broker.
 
+use std::cell::OnceCell;
+use std::fs::{self, File};
+use std::io;
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
-use super::{LogFile, LogFileKind};
+use super::{LogFile, LogFileKind, Segment};
 
 /// The log files in a directory of a partition, or of a broker with all its partitions. Segments come first,
 /// since they are the most interesting.
@@ -59,6 +62,71 @@ impl Listing {
         files.sort_by(|(a_last, a), (b_last, b)| (a.parent(), a_last, a).cmp(&(b.parent(), b_last, b)));
         others.sort();
         Ok(Listing { files: files.into_iter().map(|(_, path)| path).collect(), others })
+    }
+}
+
+/// A segment with a suffix such as `.deleted` that has offsets of a live one. Compaction leaves such files for a while.
+pub struct Leftover {
+    /// The file.
+    pub path: PathBuf,
+    /// The meaning of its suffix.
+    pub fate: &'static str,
+    /// The name of the live segment.
+    pub live: String,
+}
+
+/// Finds the leftovers among the files of [`files_in`]. Reads segments only in directories where one has a suffix.
+pub fn find_leftovers(files: &[PathBuf]) -> Vec<Leftover> {
+    let mut leftovers = Vec::new();
+    for directory in files.chunk_by(|one, other| one.parent() == other.parent()) {
+        let segments = Vec::from_iter(directory.iter().filter_map(|path| ListedSegment::of(path)));
+        for segment in &segments {
+            if let Some(fate) = segment.file.fate
+                && let Some(live) = segment.find_overlap(&segments)
+            {
+                leftovers.push(Leftover {
+                    path: segment.path.to_owned(),
+                    fate,
+                    live: live.file.name.clone(),
+                });
+            }
+        }
+    }
+    leftovers
+}
+
+struct ListedSegment<'p> {
+    path: &'p Path,
+    file: LogFile,
+    offsets: OnceCell<Option<RangeInclusive<i64>>>,
+}
+
+impl<'p> ListedSegment<'p> {
+    fn of(path: &'p Path) -> Option<ListedSegment<'p>> {
+        let file = LogFile::named(path).filter(|file| file.kind == LogFileKind::Segment && path.is_file())?;
+        Some(ListedSegment { path, file, offsets: OnceCell::new() })
+    }
+
+    /// `None` without a batch. An error is reported when the records are read.
+    fn offsets(&self) -> Option<&RangeInclusive<i64>> {
+        let read = || {
+            let mut segment = Segment::new(File::open(self.path).ok()?, self.file.offset);
+            while let Ok(Some(_)) = segment.next_raw() {}
+            Some(segment.summary.first_offset?..=segment.summary.last_offset?)
+        };
+        self.offsets.get_or_init(read).as_ref()
+    }
+
+    /// A live segment with some of its offsets, among segments in the order of their names.
+    fn find_overlap<'s>(&self, segments: &'s [ListedSegment<'p>]) -> Option<&'s ListedSegment<'p>> {
+        let own = self.offsets()?;
+        let live = || segments.iter().filter(|other| other.file.fate.is_none());
+        // A segment ends before the next one begins, so the names leave few to read.
+        let from = live().filter_map(|other| other.file.offset).filter(|base| base <= own.start()).max();
+        let is_near = |base: i64| from.is_none_or(|from| from <= base) && base <= *own.end();
+        live().filter(|other| other.file.offset.is_some_and(is_near)).find(|other| {
+            other.offsets().is_some_and(|theirs| own.start() <= theirs.end() && theirs.start() <= own.end())
+        })
     }
 }
 

@@ -32,7 +32,7 @@ mod transactions;
 mod window;
 
 pub use check::Found;
-pub use directory::{Listing, files_in};
+pub use directory::{Leftover, Listing, files_in, find_leftovers};
 pub use facts::EntryFacts;
 pub use index::Index;
 pub use names::{LogFile, LogFileKind, TextKind};

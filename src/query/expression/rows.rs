@@ -65,6 +65,11 @@ impl Query {
         self.condition.checks().into_iter().any(Check::depends_on_row)
     }
 
+    /// Whether it negates a condition on rows. Then a row can match although its message does not.
+    pub fn negates_rows(&self) -> bool {
+        self.condition.negates_rows()
+    }
+
     /// Whether its result can differ between the records of a partition.
     pub fn compares_records(&self) -> bool {
         self.condition.compares_records()
@@ -107,6 +112,17 @@ impl RowQuery<'_> {
 }
 
 impl Condition {
+    fn negates_rows(&self) -> bool {
+        match self {
+            Condition::Or(parts) | Condition::And(parts) | Condition::SameRecord(parts) => {
+                parts.iter().any(Condition::negates_rows)
+            }
+            Condition::SameRow(part) => part.negates_rows(),
+            Condition::Not(part) => part.checks().into_iter().any(Check::depends_on_row),
+            Condition::Check(_) => false,
+        }
+    }
+
     fn compares_records(&self) -> bool {
         self.checks().into_iter().any(|check| check.depends_on_row() && check.column.is_in_batches())
     }

@@ -1,21 +1,22 @@
 //! Log segments as the input of commands that otherwise read captures.
 
 use std::fs::File;
-use std::io::Read;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use crate::cli::exit::Error;
 use crate::cli::inputs::redirected::Redirected;
 use crate::cli::inputs::sources::{log_files_in, refuse_pointer};
+use crate::cli::terminal::streams::say;
 use kdissect::capture::file::is_capture;
 use kdissect::input::log::content::{HEAD, is_segment};
-use kdissect::input::log::{LogBytes, LogFile, LogFileKind, LogInput};
+use kdissect::input::log::{Leftover, LogBytes, LogFile, LogFileKind, LogInput, find_leftovers};
 use kdissect::support::escape;
 
 /// Whether the files are log segments, as far as that is known before they are opened. The names in a filter
 /// depend on it, and a mistake in those is reported without waiting for standard input.
 pub fn are_segments(files: &[PathBuf]) -> bool {
-    find_segments(files).is_ok_and(|(segments, _)| !segments.is_empty())
+    segments_among(files, log_files_in).is_ok_and(|(segments, _)| !segments.is_empty())
 }
 
 /// The segments among the files and in the directories of the arguments, and the files that are no log files.
@@ -23,6 +24,26 @@ pub fn are_segments(files: &[PathBuf]) -> bool {
 /// # Errors
 /// If a directory cannot be read.
 pub fn find_segments(files: &[PathBuf]) -> Result<(Vec<LogInput>, Vec<PathBuf>), Error> {
+    segments_among(files, files_without_leftovers)
+}
+
+/// The log files in a directory, without those that would repeat records of its live segments.
+fn files_without_leftovers(folder: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut files = log_files_in(folder)?;
+    for Leftover { path, fate, live } in find_leftovers(&files) {
+        say(format!(
+            "{}: note: skipped, since it is {fate} and has offsets of {live}; specify it separately to read it",
+            escape::file_name(&path)
+        ));
+        files.retain(|file| *file != path);
+    }
+    Ok(files)
+}
+
+fn segments_among(
+    files: &[PathBuf],
+    list_directory: fn(&Path) -> io::Result<Vec<PathBuf>>,
+) -> Result<(Vec<LogInput>, Vec<PathBuf>), Error> {
     let (mut found, mut others) = (Vec::new(), Vec::new());
     let standard_input = [PathBuf::from("-")];
     for given in if files.is_empty() { &standard_input } else { files } {
@@ -33,7 +54,7 @@ pub fn find_segments(files: &[PathBuf]) -> Result<(Vec<LogInput>, Vec<PathBuf>),
             continue;
         }
         let paths = if given.is_dir() {
-            log_files_in(given).map_err(|error| named(given, error))?
+            list_directory(given).map_err(|error| named(given, error))?
         } else {
             vec![given.clone()]
         };
