@@ -285,124 +285,166 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let cluster = report.cluster;
     if state.left_behind > 0 {
         let requests = counted(state.left_behind, "request");
         report.not_judged(format!(
             "{requests} without a response, because the capture may have missed a disconnect"
         ));
     }
-    for ((broker, api), Episode { evidence, others, facts: delays, .. }) in state.late.iter() {
-        let name = report.catalogue.api_name(api).into_owned();
-        let late = evidence.count;
-        let longest = delays.longest;
-        let is_only_replicated = !delays.has_unreplicated && delays.prompt_meanwhile >= PROMPT_WRITES;
-        let kind = if is_only_replicated { " with acks=all" } else { "" };
-        let detail = match late {
-            1 if delays.is_pending => format!("1 {name} request got no response for {longest}."),
-            _ if !delays.has_response => {
-                format!("{late} {name} requests got no response for up to {longest}.")
-            }
-            _ if delays.is_pending => {
-                format!("{late} of {} {name} requests{kind} waited for up to {longest}.", late + others)
-            }
-            1 => format!("1 {name} response was delayed by {longest}."),
-            _ => {
-                format!("{late} of {} {name} responses{kind} were delayed by up to {longest}.", late + others)
-            }
-        };
-        let clients = delays.clients.iter().copied();
-        let internal = delays.internal.map(|scope| internal_replicas(scope, report));
-        let wait = if delays.longest_wait >= longest + SLOW { delays.longest_wait } else { longest };
-        let period = Period::covering(delays.start, evidence.last());
-        let is_for_followers = report.replication.has_waited(broker, period, cluster);
-        let is_handover = report.is_brief_handover(evidence, longest);
-        let is_minor = delays.total < SERIOUS && wait < STALLED;
-        let (total, peak) = if is_minor { (NOTABLE, VERY_SLOW) } else { (SERIOUS, STALLED) };
-        let is_enough = |burst: &Burst| burst.total >= total.as_nanos() || burst.peak >= peak.as_nanos();
-        let finding = report
-            .add(&KIND, broker, evidence, detail)
-            .only_in(&delays.bursts.sufficient(is_enough))
-            .involves(
-                clients.flat_map(|client| [Key::Client(client), Key::Host(cluster.client(client).address)]),
-            )
-            .disrupts()
-            .may_begin_at(delays.start)
-            .may_begin_at(delays.onset)
-            .episode(api, delays.total.as_nanos())
-            .rate(Info, is_minor);
+    for ((broker, api), episode) in state.late.iter() {
+        report_episode(broker, api, episode, report);
+    }
+}
+
+fn report_episode(broker: Endpoint, api: i16, episode: &Episode<Delays>, report: &mut Report<'_>) {
+    let cluster = report.cluster;
+    let Episode { evidence, facts: delays, .. } = episode;
+    let name = report.catalogue.api_name(api).into_owned();
+    let internal = delays.internal.map(|scope| internal_replicas(scope, report));
+    let period = Period::covering(delays.start, evidence.last());
+    let is_for_followers = report.replication.has_waited(broker, period, cluster);
+    let is_handover = report.is_brief_handover(evidence, delays.longest);
+
+    let finding = report.add(&KIND, broker, evidence, symptom(&name, episode));
+    rate(finding, delays);
+    describe(finding, name, episode);
+    let is_network = explain_by_network(finding, delays, evidence.count);
+    link(finding, api, delays, cluster);
+    if is_network {
+        finding.local();
+        return;
+    }
+    // Only the time at the broker can be spent waiting for replicas.
+    link_to_replicas(finding, api, delays, cluster);
+    finding.involves(internal.into_iter().flatten()).lacks_cause(KIND.action);
+    if is_handover {
+        finding.excuse_by_handover();
+        return;
+    }
+    if let Some(partition) = delays.slowest {
+        describe_slowest(finding, partition, broker, cluster);
+    }
+    let has_replication = cluster.fetchers().any(|(key, _)| may_be_one_broker(key.leader, broker, cluster));
+    let is_write = delays.slowest.is_some_and(|partition| may_have_followers(partition, cluster));
+    let is_for_coordinator = delays.internal.is_some() && api != PRODUCE;
+    if is_for_followers && (is_write || is_for_coordinator) && finding.severity > Info {
+        explain_by_replication(finding, has_replication);
+    } else if is_for_coordinator {
         finding
-            .in_brief(if delays.is_pending {
-                format!("{name} requests unanswered for up to {wait}")
-            } else {
-                format!("{name} responses delayed up to {wait}")
-            })
-            .with_figure(wait.as_nanos())
-            .fact("api", name)
-            .fact("longestMs", delays.longest.as_millis())
-            .fact("lateResponses", late as i64)
-            .fact("responses", (late + others) as i64);
-        if wait > longest {
-            finding
-                .and(format!("Including the wait behind earlier requests, clients waited up to {wait}."))
-                .fact("longestLatencyMs", wait.as_millis());
+            .action
+            .push_str(" These requests also wait for the followers of an internal topic, if it has any.");
+    } else if is_write {
+        finding.lacks_cause(search_for_slow_write(has_replication));
+    }
+}
+
+impl Delays {
+    /// Whether only writes with acks=all were late, while others were answered promptly.
+    fn is_only_replicated(&self) -> bool {
+        !self.has_unreplicated && self.prompt_meanwhile >= PROMPT_WRITES
+    }
+
+    /// The longest wait of a client. Its time behind earlier requests counts if that is noticeable.
+    fn worst_wait(&self) -> Duration {
+        if self.longest_wait >= self.longest + SLOW { self.longest_wait } else { self.longest }
+    }
+}
+
+/// The first sentence about the late responses of the API with this name.
+fn symptom(name: &str, episode: &Episode<Delays>) -> String {
+    let delays = &episode.facts;
+    let late = episode.evidence.count;
+    let all = late + episode.others;
+    let longest = delays.longest;
+    let kind = if delays.is_only_replicated() { " with acks=all" } else { "" };
+    match late {
+        1 if delays.is_pending => format!("1 {name} request got no response for {longest}."),
+        _ if !delays.has_response => format!("{late} {name} requests got no response for up to {longest}."),
+        _ if delays.is_pending => {
+            format!("{late} of {all} {name} requests{kind} waited for up to {longest}.")
         }
-        if is_only_replicated {
-            let prompt = delays.prompt_meanwhile;
-            finding
-                .and(format!("Meanwhile, {prompt} writes with acks=1 were answered promptly."))
-                .fact("promptWrites", prompt as i64);
-        }
-        if delays.is_pending {
-            finding.and("The slowest request was still unanswered when the capture ended.");
-        }
-        let is_network = explain_by_network(finding, delays, late);
-        // A delay without a known cause would hide the remedy for the duplicates, and offer none of its own.
-        if api != PRODUCE || longest < super::retry_duplicates::PATIENCE || finding.likely_cause.is_none() {
-            finding.does_not_explain(&[Id::RetryDuplicates]);
-        }
-        if is_network {
-            finding.local();
-            continue;
-        }
-        let may_have_followers = |partition: &PartitionKey| {
-            cluster.replicas(*partition).is_none_or(|replicas| replicas.all.len() > 1)
-        };
-        if api == PRODUCE && !delays.is_transactional && !delays.replicated.iter().any(may_have_followers) {
-            // These writes wait for no other broker.
-            finding.local();
-        }
-        // Only the time at the broker can be spent waiting for replicas.
+        1 => format!("1 {name} response was delayed by {longest}."),
+        _ => format!("{late} of {all} {name} responses{kind} were delayed by up to {longest}."),
+    }
+}
+
+/// Adds the figures, and the sentences that follow the symptom.
+fn describe(finding: &mut Finding, name: String, episode: &Episode<Delays>) {
+    let delays = &episode.facts;
+    let late = episode.evidence.count;
+    let wait = delays.worst_wait();
+    finding
+        .in_brief(if delays.is_pending {
+            format!("{name} requests unanswered for up to {wait}")
+        } else {
+            format!("{name} responses delayed up to {wait}")
+        })
+        .with_figure(wait.as_nanos())
+        .fact("api", name)
+        .fact("longestMs", delays.longest.as_millis())
+        .fact("lateResponses", late as i64)
+        .fact("responses", (late + episode.others) as i64);
+    if wait > delays.longest {
         finding
-            .involves(delays.replicated.iter().copied().map(Key::Partition))
-            .involves(internal.into_iter().flatten())
-            .lacks_cause(KIND.action);
-        if is_handover {
-            finding.excuse_by_handover();
-            continue;
-        }
-        if let Some(partition) = delays.slowest {
-            describe_slowest(finding, partition, broker, cluster);
-        }
-        let has_replication =
-            cluster.fetchers().any(|(key, _)| may_be_one_broker(key.leader, broker, cluster));
-        let is_write = delays.slowest.is_some_and(|partition| may_have_followers(&partition));
-        let is_for_coordinator = delays.internal.is_some() && api != PRODUCE;
-        if is_for_followers && (is_write || is_for_coordinator) && finding.severity > Info {
-            explain_by_replication(finding, has_replication);
-        } else if is_for_coordinator {
-            finding
-                .action
-                .push_str(" These requests also wait for the followers of an internal topic, if it has any.");
-        } else if is_write {
-            finding.lacks_cause(if has_replication {
-                "Compare the leader's LocalTimeMs and RemoteTimeMs metrics to tell a slow leader from a slow \
-                 follower. `kdissect stats --by follower` shows the followers' fetches."
-            } else {
-                "Check the leader's RemoteTimeMs metric, or capture its replication traffic, to \
-                 tell a slow follower from a slow leader or network."
-            });
-        }
+            .and(format!("Including the wait behind earlier requests, clients waited up to {wait}."))
+            .fact("longestLatencyMs", wait.as_millis());
+    }
+    if delays.is_only_replicated() {
+        let prompt = delays.prompt_meanwhile;
+        finding
+            .and(format!("Meanwhile, {prompt} writes with acks=1 were answered promptly."))
+            .fact("promptWrites", prompt as i64);
+    }
+    if delays.is_pending {
+        finding.and("The slowest request was still unanswered when the capture ended.");
+    }
+}
+
+/// Sets the severity, and the times in which the delays were enough for it.
+fn rate(finding: &mut Finding, delays: &Delays) {
+    let is_minor = delays.total < SERIOUS && delays.worst_wait() < STALLED;
+    let (total, peak) = if is_minor { (NOTABLE, VERY_SLOW) } else { (SERIOUS, STALLED) };
+    let is_enough = |burst: &Burst| burst.total >= total.as_nanos() || burst.peak >= peak.as_nanos();
+    finding.only_in(&delays.bursts.sufficient(is_enough)).rate(Info, is_minor);
+}
+
+/// States what links it to other findings, wherever the time was spent.
+fn link(finding: &mut Finding, api: i16, delays: &Delays, cluster: &Cluster) {
+    let clients = delays.clients.iter().copied();
+    finding
+        .involves(clients.flat_map(|client| [Key::Client(client), Key::Host(cluster.client(client).address)]))
+        .disrupts()
+        .may_begin_at(delays.start)
+        .may_begin_at(delays.onset)
+        .episode(api, delays.total.as_nanos());
+    // A delay without a known cause would hide the remedy for the duplicates, and offer none of its own.
+    if api != PRODUCE || delays.longest < super::retry_duplicates::PATIENCE || finding.likely_cause.is_none()
+    {
+        finding.does_not_explain(&[Id::RetryDuplicates]);
+    }
+}
+
+fn link_to_replicas(finding: &mut Finding, api: i16, delays: &Delays, cluster: &Cluster) {
+    let has_followers = delays.replicated.iter().any(|partition| may_have_followers(*partition, cluster));
+    if api == PRODUCE && !delays.is_transactional && !has_followers {
+        // These writes wait for no other broker.
+        finding.local();
+    }
+    finding.involves(delays.replicated.iter().copied().map(Key::Partition));
+}
+
+fn may_have_followers(partition: PartitionKey, cluster: &Cluster) -> bool {
+    cluster.replicas(partition).is_none_or(|replicas| replicas.all.len() > 1)
+}
+
+/// Where to look for the cause of a slow write with acks=all.
+fn search_for_slow_write(has_replication: bool) -> &'static str {
+    if has_replication {
+        "Compare the leader's LocalTimeMs and RemoteTimeMs metrics to tell a slow leader from a slow \
+         follower. `kdissect stats --by follower` shows the followers' fetches."
+    } else {
+        "Check the leader's RemoteTimeMs metric, or capture its replication traffic, to \
+         tell a slow follower from a slow leader or network."
     }
 }
 
