@@ -1,7 +1,10 @@
 //! Connection churn.
 
+mod piles;
+
 use std::net::IpAddr;
 
+use self::piles::Piles;
 use super::prelude::*;
 use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
 
@@ -14,6 +17,8 @@ pub(super) static KIND: Kind = Kind {
             "A client opens 30 connections within a minute, each lasting at most 5 s.",
             "Over 10 s or more, a host starts 30 producers a minute with default ids such as `producer-1`. Each \
              writes and disconnects within 5 s.",
+            "Connections pile up: over 10 s or more, a program opens at least 20 connections, 10 or more a minute. \
+             Each carries writes only in its first 5 s, and then stays open.",
         ],
         severity: "Always a warning.",
     },
@@ -39,9 +44,10 @@ const NEW_PRODUCERS: Threshold = CHURN.lasting(Duration::from_secs(10));
 
 pub(super) struct State {
     clients: EpisodeLog<ClientKey, Short>,
-    /// The open connections on which a producer with a default id has written. Its others are short anyway.
-    writing: Rows<u64, (), 0>,
+    /// The open connections that have had a write, with the time of the last one.
+    writing: Rows<u64, Option<Time>, 0>,
     hosts: EpisodeLog<IpAddr, Producers>,
+    piles: Piles,
 }
 
 /// The first and the last short-lived producer of a host.
@@ -61,18 +67,29 @@ struct Short {
     brokers: Vec<Endpoint>,
     /// The connections that the broker ended.
     by_broker: u64,
+    /// The connections that have had a write.
+    with_writes: u64,
     /// The end of the last usual one.
     onset: Option<Time>,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { clients: EpisodeLog::new(budget), writing: Rows::new(budget), hosts: EpisodeLog::new(budget) }
+        State {
+            clients: EpisodeLog::new(budget),
+            writing: Rows::new(budget),
+            hosts: EpisodeLog::new(budget),
+            piles: Piles::new(budget),
+        }
     }
 
     fn produced(&mut self, exchange: &Exchange, _: &Produce, cluster: &Cluster) {
-        if cluster.client(exchange.client).id.as_deref().is_some_and(is_default_producer_id) {
-            self.writing.set(exchange.connection, ());
+        match self.writing.get_mut(exchange.connection) {
+            Some(last) => *last = exchange.request.time.max(*last),
+            None => {
+                self.writing.set(exchange.connection, exchange.request.time);
+                self.piles.add_producer(exchange.client, cluster);
+            }
         }
     }
 
@@ -84,13 +101,18 @@ impl Observer for State {
         let end = connection.end.filter(|end| {
             connection.has_handshake && end.after.is_some_and(|time| Duration::from_nanos(time) <= SHORT)
         });
-        let has_written = self.writing.remove(connection.number).is_some();
+        let last_write = self.writing.remove(connection.number);
+        let has_written = last_write.is_some();
+        if let Some(client) = client {
+            self.piles.add(closed, client, last_write.flatten(), cluster);
+        }
         if let Some((client, end)) = client.zip(end) {
             let host = cluster.client(client).address;
             // A producer closes its connections to all brokers together.
             let is_counted =
                 || self.hosts.current(host).is_some_and(|episode| episode.facts.last == Some(client));
-            if has_written && end.by == Side::Client && !is_counted() {
+            let has_default_id = cluster.client(client).id.as_deref().is_some_and(is_default_producer_id);
+            if has_written && has_default_id && end.by == Side::Client && !is_counted() {
                 self.hosts.update(host, |episodes| {
                     let producers = &mut episodes.add_time(connection.first.time, &NEW_PRODUCERS).facts;
                     producers.first.get_or_insert(client);
@@ -101,6 +123,7 @@ impl Observer for State {
                 let Episode { evidence, facts: short, .. } = episodes.add_time(connection.first.time, &CHURN);
                 note(&mut short.brokers, connection.broker);
                 short.by_broker += u64::from(end.by == Side::Broker);
+                short.with_writes += u64::from(has_written);
                 if evidence.count <= USUAL {
                     short.onset = closed.time();
                 }
@@ -111,6 +134,7 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
+    state.piles.report(report);
     for (address, Episode { evidence, facts, .. }) in state.hosts.iter() {
         let Some((first, last)) = facts.first.zip(facts.last) else { continue };
         // A few producers that keep reconnecting have findings of their own.
@@ -130,6 +154,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     }
     for (client, Episode { evidence, facts: short, .. }) in state.clients.iter() {
         let is_by_broker = short.by_broker > evidence.count / 2;
+        let pile = state.piles.of(client, cluster);
+        // Each producer that is never closed can still close the connection with which it bootstraps.
+        let is_bootstrap = !is_by_broker && short.with_writes <= evidence.count / 2;
+        if is_bootstrap && pile.is_some_and(|pile| pile.is_leak()) {
+            continue;
+        }
         let detail = format!("Opened {} connections that each lasted 5 s or less.", evidence.count);
         let finding = report
             .add(&KIND, client, evidence, detail)
@@ -137,6 +167,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .involves(short.brokers.iter().copied().map(Key::Broker))
             .may_begin_at(short.onset)
             .episode(is_by_broker, evidence.duration().as_nanos());
+        if let Some(pile) = pile {
+            pile.state_size(finding);
+        }
         if is_by_broker {
             finding
                 .and(format!("The broker side closed {} of these connections.", short.by_broker))
@@ -195,7 +228,7 @@ mod tests {
                     talk.close(51000 + number, true);
                 }
             });
-            talk.found().contains(&("connection-churn", 40))
+            talk.details().iter().any(|(_, detail)| detail.starts_with("Started 40 producers"))
         };
         assert!(is_churn(500, true) && !is_churn(500, false) && !is_churn(10, true));
     }
