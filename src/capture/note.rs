@@ -103,7 +103,7 @@ pub enum CaptureNote {
         /// The reason.
         reason: SkipReason,
         /// The packet with the first byte.
-        packet: u64,
+        packet: PacketRef,
     },
     /// A connection uses TLS.
     Tls {
@@ -475,7 +475,8 @@ impl fmt::Display for CaptureNote {
                 };
                 write!(
                     f,
-                    "packet {packet}: connection {connection}, {from} -> {to}: skipped {length} bytes: {reason}"
+                    "packet {}: connection {connection}, {from} -> {to}: skipped {length} bytes: {reason}",
+                    packet.number
                 )
             }
             CaptureNote::Tls { connection, from, to, hello } => {

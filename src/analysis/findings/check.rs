@@ -252,6 +252,9 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
         if let Event::Closed(closed) | Event::Skipped(closed) = event {
             self.conformance.close_leg(closed);
         }
+        if let Event::Closed(closed) = event {
+            self.conformance.add_zeros(closed);
+        }
     }
 
     fn gap(&mut self, gap: &Gap) {

@@ -138,7 +138,7 @@ impl FrameReceiver for FrameHandler<'_, '_> {
             to,
             length: skipped.length,
             reason: skipped.reason,
-            packet: skipped.packet.number,
+            packet: skipped.packet,
         };
         // Before the first frame it is unknown whether the connection is Kafka.
         if self.conn.has_frames || skipped.length > 0 && !self.conn.is_foreign() {

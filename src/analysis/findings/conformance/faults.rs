@@ -53,6 +53,8 @@ pub(super) enum FaultDetail {
     None,
     /// The id of the rule that was violated.
     Rule(&'static str),
+    /// It is zeros outside of any message.
+    Zeros,
     /// It is in a payload.
     Payload,
     /// It is in those fields of a subscription that only some coordinators read.

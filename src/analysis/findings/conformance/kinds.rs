@@ -1,5 +1,6 @@
 //! The kinds of findings about the bytes themselves.
 
+use crate::analysis::TableKind;
 use crate::analysis::findings::diagnosis::Link;
 use crate::analysis::findings::kind::{Codes, Harm, Proof, Related, Role, when};
 use crate::analysis::findings::tools::breaches::REACTIONS;
@@ -37,6 +38,7 @@ pub static MALFORMED: Kind = Kind {
         any_of: [
             "A fully captured message does not match the schema of its API version.",
             "A subscription, assignment or internal topic record lacks a field.",
+            "A client or a broker sends zeros outside of its messages on a TCP connection.",
         ],
         severity: "Error. Info for extra bytes that Kafka ignores after a request. Warning for a malformed \
                    assignment of an unknown protocol type.",
@@ -61,6 +63,15 @@ pub static PADDED: Kind = Kind {
     why: "Kafka answers as if the extra bytes were not there. Other brokers and proxies may be stricter.",
     action: "Check that the fields have the intended values. If so, nothing needs to change.",
     explains: &[],
+    ..MALFORMED
+};
+
+/// Zeros on a connection that belong to no message.
+pub static ZEROS: Kind = Kind {
+    title: "Zeros sent outside of a message",
+    why: "The receiver reads the zeros as a message of size 0, cannot parse it, and usually disconnects.",
+    action: "Fix the sender: it must write only the bytes of its message, not its whole buffer.",
+    proof: Proof::tables(&[TableKind::Connection]),
     ..MALFORMED
 };
 

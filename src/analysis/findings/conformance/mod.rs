@@ -7,6 +7,7 @@
 //! | `trees`, `payloads`, `fetched_records`, `frame_pairs` | Find the faults in a message, and word them. |
 //! | `relays` | Finds the faults that a relay adds to what it passes on. |
 //! | `relay_changes` | Counts what else a relay does beyond its routine. |
+//! | `zeros` | Names the side of a connection that sends zeros outside of its messages. |
 //! | `empty_ranges` | Names the APIs of which no version is offered. |
 //! | `faults` | Counts equal faults, and makes findings of them. |
 //! | `answers` | Keeps what brokers answered to invalid requests. |
@@ -40,6 +41,7 @@ mod relay_changes;
 mod relays;
 mod text;
 mod trees;
+mod zeros;
 
 use std::collections::HashMap;
 
@@ -50,6 +52,7 @@ use fetched_records::FetchedRecords;
 use frame_pairs::FramePairs;
 use guesses::Guesses;
 use relays::RelayFaults;
+use zeros::SentZeros;
 
 use super::tools::rows::Rows;
 use crate::analysis::cluster::ClientKey;
@@ -87,6 +90,7 @@ pub struct Conformance<'c> {
     pairs: FramePairs<'c>,
     pub(super) relays: RelayFaults<'c>,
     empty_ranges: EmptyRanges,
+    zeros: SentZeros,
     /// The inputs that are not captures, as far as they have faults.
     inputs: Vec<InputFile>,
     /// The number of the last selected message of a capture, and its client.
@@ -123,6 +127,7 @@ impl<'c> Conformance<'c> {
             pairs: FramePairs::new(catalogue, budget),
             relays: RelayFaults::new(catalogue, budget),
             empty_ranges: EmptyRanges::default(),
+            zeros: SentZeros::new(budget),
             inputs: Vec::new(),
             last: (0, ClientKey::OTHERS),
             hints: 0,
