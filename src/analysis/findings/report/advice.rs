@@ -5,7 +5,7 @@
 //! them, and they are translated for the client's library and release.
 
 use super::Report;
-use crate::analysis::cluster::{ClientKey, Cluster};
+use crate::analysis::cluster::{ClientKey, Cluster, GroupKey};
 use crate::analysis::findings::diagnosis::Key;
 use crate::analysis::findings::diagnosis::Link;
 use crate::analysis::findings::tools::breaches::REACTIONS;
@@ -83,6 +83,15 @@ impl Report<'_> {
     /// The library of a client.
     pub fn library(&self, client: ClientKey) -> Library {
         library_of(self.cluster, client).library
+    }
+
+    /// The library of a group's member. KafkaJS does not name itself, but its assignor has a name of its own.
+    pub fn library_in(&self, group: GroupKey, client: ClientKey) -> Library {
+        let assignor = self.cluster.group(group).map(|group| &*group.assignor);
+        match self.library(client) {
+            Library::Unknown if assignor == Some("RoundRobinAssigner") => Library::Kafkajs,
+            library => library,
+        }
     }
 
     /// The release of a client's library, if the client tells it.

@@ -182,16 +182,29 @@ fn qualify(finding: &mut Finding, cluster: &Cluster) {
     }
     if !inferred.is_empty() {
         finding.brief = finding.brief.as_deref().map(|brief| mark_inferred(brief, &inferred));
-        finding.inferred_topics = Vec::from_iter(inferred);
-        finding.fact("inferredTopics", finding.inferred_topics.clone());
+        // They are shown with the subject, which must not name a topic that the evidence is not about.
+        let text = format!("{} {}", finding.subject, finding.observations.join(" "));
+        finding.inferred_topics = inferred.iter().filter(|topic| mentions(&text, topic)).cloned().collect();
+        finding.fact("inferredTopics", Vec::from_iter(inferred));
     }
+}
+
+/// Whether a text names a topic, or one of its partitions.
+fn mentions(text: &str, topic: &str) -> bool {
+    let mut words = text.split(|letter: char| !letter.is_alphanumeric() && !"._-".contains(letter));
+    words.any(|word| is_name_of(word.trim_end_matches('.'), topic.trim_end_matches('.')))
+}
+
+/// Whether a word is the name of a topic, or of one of its partitions.
+fn is_name_of(word: &str, topic: &str) -> bool {
+    let partition = word.rsplit_once('-').filter(|(_, index)| index.parse::<u32>().is_ok());
+    word == topic || partition.is_some_and(|(own, _)| own == topic)
 }
 
 /// Marks the words of a text that are one of these topics, or a partition of one.
 fn mark_inferred(text: &str, topics: &BTreeSet<String>) -> String {
     let mark = |word: &str| {
-        let partition = word.rsplit_once('-').filter(|(_, index)| index.parse::<u32>().is_ok());
-        let is_inferred = topics.contains(word) || partition.is_some_and(|(topic, _)| topics.contains(topic));
+        let is_inferred = topics.iter().any(|topic| is_name_of(word, topic));
         if is_inferred { format!("{word} (inferred)") } else { word.to_owned() }
     };
     Vec::from_iter(text.split(' ').map(mark)).join(" ")
@@ -295,6 +308,27 @@ mod tests {
         let marked =
             super::mark_inferred("lost in orders-0 of orders and orders-eu", &["orders".into()].into());
         assert_eq!(marked, "lost in orders-0 (inferred) of orders (inferred) and orders-eu");
+    }
+
+    #[test]
+    fn a_subject_names_no_other_topic_than_the_evidence() {
+        let subject = |slowest: &str| {
+            let mut talk = checked();
+            talk.produce(50000, 1, 0);
+            let id = |path| (path, Value::Uuid([7; 16]));
+            let response =
+                [id("Responses.TopicId"), ("Responses.Partitions.Records", records(1, 10, |_| {}))];
+            talk.exchange(50001, ("Fetch", 13), 1, &[int("ReplicaId", -1), id("Topics.TopicId")], &response);
+            talk.produce(50000, 3000, 0);
+            let id = talk.send_records(50000, &[text("TopicData.Name", slowest)]);
+            talk.wait(6000);
+            talk.confirm(50000, id, &[text("Responses.Name", slowest)]);
+            let found = talk.findings().into_iter().find(|found| found.kind.id == "slow-responses").unwrap();
+            assert!(found.detail.contains(&format!("a write to {slowest}-0")), "{found:?}");
+            found.marked_subject()
+        };
+        assert_eq!(subject("orders"), "broker at 10.0.0.2:9092, topic orders (inferred)");
+        assert_eq!(subject("orders-eu"), "broker at 10.0.0.2:9092");
     }
 
     #[test]

@@ -20,8 +20,8 @@ pub(super) static KIND: Kind = Kind {
         severity: "Warning if a member is idle for 10 s, otherwise info.",
     },
     why: "A member without partitions consumes nothing, and is useful only as a standby.",
-    action: "Compare the members' subscriptions and assignments with kafka-consumer-groups.sh --describe \
-             --members --verbose.",
+    action: "Check in the application which topics each member subscribes to. List the assignments with \
+             kafka-consumer-groups.sh --describe --members --verbose.",
     reference: "Kafka documentation, partition.assignment.strategy",
     explains: &[],
     harm: Harm::Own,

@@ -52,7 +52,7 @@ const LEAVING: Duration = Duration::from_secs(1);
 
 /// The libraries whose members stay in the group however long processing takes. Their rebalance timeout only limits
 /// the time to join again.
-const WITHOUT_POLL_TIMER: [Library; 4] =
+pub(super) const WITHOUT_POLL_TIMER: [Library; 4] =
     [Library::Kafkajs, Library::Sarama, Library::FranzGo, Library::KafkaGo];
 
 pub(super) struct State {

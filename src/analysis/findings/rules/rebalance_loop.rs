@@ -2,7 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use super::poll_interval_exceeded::WITHOUT_POLL_TIMER;
 use super::prelude::*;
+use crate::analysis::findings::Finding;
+use crate::analysis::findings::tools::episode_log::note;
+use crate::analysis::settings::Library;
 
 pub(super) static KIND: Kind = Kind {
     id: "rebalance-loop",
@@ -55,7 +59,6 @@ struct Reason {
     cause: Cause,
     /// What preceded a rebalance.
     text: &'static str,
-    likely_cause: Option<&'static str>,
     action: &'static str,
 }
 
@@ -63,26 +66,22 @@ const REASONS: [Reason; 4] = [
     Reason {
         cause: Cause::Returned,
         text: "a member left, or rejoined after leaving",
-        likely_cause: Some("Members exceed their poll interval, or unsubscribe and resubscribe."),
-        action: "Keep members subscribed, and process records within max.poll.interval.ms.",
+        action: "Keep members subscribed and running.",
     },
     Reason {
         cause: Cause::TimedOut,
         text: "a member's session timed out",
-        likely_cause: None,
         action: "Look for process pauses, network outages, and processing that blocks heartbeats.",
     },
     Reason {
         cause: Cause::Removed,
         text: "the coordinator removed a member",
-        likely_cause: None,
         action: "Check the coordinator log for why each member was removed. A member that does not rejoin in \
                  time is removed even if it sends heartbeats.",
     },
     Reason {
         cause: Cause::Rejoined,
         text: "an existing member rejoined",
-        likely_cause: None,
         action: "Check the coordinator log for each rebalance's reason. Subscribe only once, and check \
                  whether topics that match a subscribed pattern keep being created and deleted.",
     },
@@ -99,6 +98,8 @@ struct Group {
     /// The member whose leaving is that cause.
     leaver: Option<MemberKey>,
     departure: Option<Departure>,
+    /// Some of the clients that have left and joined again.
+    returners: Vec<ClientKey>,
 }
 
 /// The last rebalance, if a member's leaving caused it. It counts once the member returns, and so has not stopped.
@@ -148,6 +149,9 @@ impl Observer for State {
         let sender = cluster.sender().map(|sender| sender.key);
         if group.cause.is_none() && member.action == MemberAction::Leaves {
             group.leaver = sender;
+        }
+        if cause == Cause::Returned {
+            note(&mut group.returners, exchange.client);
         }
         if cause == Cause::Returned
             && let Some(departure) = group.departure.take_if(|departure| Some(departure.member) == sender)
@@ -220,6 +224,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let rebalances = episode.evidence.count;
         let generation = episode.facts.last_generation;
         let detail = format!("Rebalanced {rebalances} times and reached generation {generation}.");
+        let libraries = Vec::from_iter(group.returners.iter().map(|client| report.library_in(key, *client)));
         let finding = report
             .add(&KIND, key, &episode.evidence, detail)
             .recurred(group.rebalances.total())
@@ -233,11 +238,33 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             finding
                 .and(format!("In {} of these rebalances, {}.", count(&reason), reason.text))
                 .advise(reason.action);
-            if let Some(cause) = reason.likely_cause {
-                finding.infer(cause);
+            if reason.cause == Cause::Returned {
+                explain_returns(finding, &libraries);
             }
         }
     }
+}
+
+/// Says why members with these libraries leave and join again. Only some libraries have a poll interval.
+fn explain_returns(finding: &mut Finding, libraries: &[Library]) {
+    if libraries.iter().all(|library| WITHOUT_POLL_TIMER.contains(library)) {
+        finding.infer("The application keeps stopping its consumer and starting it again.");
+        return;
+    }
+    // The finding is about the group, so its advice is not translated for these clients.
+    let mut names = libraries.iter().map(|library| library.config("max.poll.interval.ms")?.name.as_deref());
+    let first = names.next().flatten();
+    match first {
+        Some(name) if names.all(|other| other == first) => finding.because(
+            "Members exceed their poll interval, or unsubscribe and resubscribe.",
+            format!("Keep members subscribed, and process records within {name}."),
+        ),
+        _ => finding.because(
+            "Members unsubscribe and resubscribe, or exceed a poll interval if their library has one.",
+            "Keep members subscribed and running. If their library limits the time between polls, process \
+             records within that limit.",
+        ),
+    };
 }
 
 #[cfg(test)]
@@ -311,6 +338,31 @@ mod tests {
         };
         assert_eq!(found(true), []);
         assert_eq!(found(false), [("rebalance-loop", 11)]);
+    }
+
+    #[test]
+    fn the_poll_interval_is_named_only_to_libraries_that_have_one() {
+        let advice = |client_id, assignor| {
+            let mut talk = checked();
+            talk.client_id = client_id;
+            let talk = talk.repeat(12, 3000, |talk, round| {
+                let response = [int("GenerationId", i64::from(round) + 1), text("ProtocolName", assignor)];
+                talk.group(50000, ("JoinGroup", 5), &[], &response);
+                talk.wait(3000);
+                talk.group(50000, ("LeaveGroup", 3), &[], &[]);
+            });
+            let found = talk.findings().into_iter().find(|found| found.kind.id == "rebalance-loop").unwrap();
+            found.detail + &found.action
+        };
+        assert!(advice("rdkafka", "range").contains("within max.poll.interval.ms."));
+        assert!(advice("aiokafka-0.12.0", "range").contains("within max_poll_interval_ms."));
+        for (client_id, assignor) in
+            [("kafkajs", "own"), ("sarama", "range"), ("mailer", "RoundRobinAssigner")]
+        {
+            assert!(!advice(client_id, assignor).contains("poll"), "{client_id}");
+        }
+        let unknown = advice("mailer", "range");
+        assert!(unknown.contains("If their library limits") && !unknown.contains("max.poll"), "{unknown}");
     }
 
     #[test]

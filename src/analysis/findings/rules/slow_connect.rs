@@ -150,10 +150,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 "Network latency accounts for most of the delay.",
                 "Reuse connections, or move the client closer to the broker.",
             );
-        } else {
-            let (cause, remedy) =
-                advice(kind, is_broker_slow, first.mechanism.as_deref().unwrap_or_default());
+        } else if let Some((cause, remedy)) =
+            advice(kind, is_broker_slow, first.mechanism.as_deref().unwrap_or_default())
+        {
             finding.because(cause, remedy);
+        } else {
+            finding.lacks_cause("Check the client for high load and pauses, and the network path to it.");
         }
         if abandoned > 0 && has_setup_timeout {
             finding.action += " A longer socket.connection.setup.timeout.ms lets the client wait for a \
@@ -163,8 +165,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
 }
 
 /// The likely cause and its remedy.
-fn advice(kind: PhaseKind, is_broker_slow: bool, mechanism: &str) -> (&'static str, &'static str) {
-    match (kind, is_broker_slow, mechanism) {
+fn advice(kind: PhaseKind, is_broker_slow: bool, mechanism: &str) -> Option<(&'static str, &'static str)> {
+    Some(match (kind, is_broker_slow, mechanism) {
         (PhaseKind::Tcp, ..) => (
             "Packet loss, network delay, or a full accept queue on the broker.",
             "Check the network path, and the broker's socket.listen.backlog.size, max.connections and \
@@ -188,11 +190,13 @@ fn advice(kind: PhaseKind, is_broker_slow: bool, mechanism: &str) -> (&'static s
             "The client is slow to compute its SCRAM proof.",
             "Check the client's load and the iteration count of the user's SCRAM credentials.",
         ),
-        (PhaseKind::Login, false, _) => (
+        (PhaseKind::Login, false, "OAUTHBEARER" | "GSSAPI" | "AWS_MSK_IAM") => (
             "The client is slow to obtain its credentials.",
             "On the client, check the credential source, such as a token endpoint.",
         ),
-    }
+        // With PLAIN, the client has its password before it connects. Of other mechanisms, nothing is known.
+        (PhaseKind::Login, false, _) => return None,
+    })
 }
 
 #[cfg(test)]
@@ -234,6 +238,22 @@ mod tests {
                 && action(talk(1, 3000)).starts_with("On the client")
         );
         assert!(talk(400, 400).found().iter().all(|(id, _)| *id != "slow-connect"));
+    }
+
+    #[test]
+    fn a_static_password_need_not_be_obtained() {
+        let blames_credentials = |mechanism| {
+            let talk = checked().repeat(2, 100, |talk, number| {
+                let port = 50000 + number;
+                talk.exchange(port, ("SaslHandshake", 1), 1, &[text("Mechanism", mechanism)], &[]);
+                talk.wait(3000);
+                talk.exchange(port, ("SaslAuthenticate", 1), 1, &[], &[]);
+                talk.metadata(port, "10.0.0.2", &[]);
+            });
+            let found = talk.findings().into_iter().find(|found| found.kind.id == "slow-connect").unwrap();
+            (found.detail + &found.action).contains("credential")
+        };
+        assert_eq!(["OAUTHBEARER", "GSSAPI", "PLAIN"].map(blames_credentials), [true, true, false]);
     }
 
     #[test]

@@ -30,7 +30,7 @@ pub(super) static KIND: Kind = Kind {
 
 /// Clients ask for a new topic several times until it exists.
 const REPEATED: u64 = 10;
-const AFTER_DELETION: &str = "Find out who deleted the topic. If that was intended, stop its clients. Otherwise, \
+pub(super) const AFTER_DELETION: &str = "Find out who deleted the topic. If that was intended, stop its clients. Otherwise, \
                               create it again, which does not bring back its records.";
 
 /// The topics that their last Metadata response calls unknown, with the time of that response.
