@@ -12,6 +12,8 @@ pub struct Flow {
     pub topic: String,
     pub producers: Vec<Party>,
     pub readers: Vec<Party>,
+    /// Whether some of its records were sent with acks=0.
+    pub has_unacknowledged: bool,
 }
 
 /// The producers or readers of a topic that have the same name.
@@ -27,7 +29,9 @@ pub(super) fn flows(ledger: &Ledger, cluster: &Cluster, is_wanted: impl Fn(Topic
     for (topic, producers) in ledger.producers() {
         for (client, sending) in producers.into_iter().filter(|(_, sending)| sending.matched > 0) {
             let party = Party { name: cluster.client_name(client), records: Some(sending.matched) };
-            topics.entry(topic).or_default().producers.push(party);
+            let flow = topics.entry(topic).or_default();
+            flow.producers.push(party);
+            flow.has_unacknowledged |= sending.has_unacknowledged;
         }
     }
     for ((topic, reader), accounts) in ledger.readings() {
@@ -41,6 +45,7 @@ pub(super) fn flows(ledger: &Ledger, cluster: &Cluster, is_wanted: impl Fn(Topic
         topic: cluster.qualified(cluster.topic_name(topic), cluster.cluster_of_topic(topic)),
         producers: merged(flow.producers),
         readers: merged(flow.readers),
+        has_unacknowledged: flow.has_unacknowledged,
     };
     let mut flows: Vec<Flow> = topics.into_iter().map(named).collect();
     flows.sort_by_cached_key(|flow| {

@@ -38,6 +38,8 @@ pub struct Sending {
     pub records: u64,
     /// Those in requests that match the filter.
     pub matched: u64,
+    /// Whether some were sent with acks=0, so that nothing shows whether the broker has them.
+    pub has_unacknowledged: bool,
     pub is_selected: bool,
     /// The times from the timestamps of records to their request, and from there to its response.
     pub age: Delays,
@@ -190,6 +192,7 @@ impl Ledger {
         });
         if let Some(sending) = self.sendings.get_or_default(&(partition.topic, client)) {
             sending.records += records;
+            sending.has_unacknowledged |= row.status != Status::Succeeded;
             if exchange.request.matches_filter {
                 sending.matched += records;
             }

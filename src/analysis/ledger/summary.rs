@@ -82,7 +82,7 @@ pub(in crate::analysis) fn lines(
             written(&producers, records, null_share, cluster)
         } else {
             let who = producer_names(producers.iter().map(|(client, _)| *client), cluster);
-            format!("{who} wrote {}", counted(records, "record"))
+            format!("{who} {} {}", verb(&producers), counted(records, "record"))
         };
         if is_partial {
             partly_selected.insert(topic);
@@ -249,6 +249,10 @@ fn timed(before: &str, delays: Delays) -> String {
     delays.mean().map_or_else(String::new, |mean| format!("{before}{}", long_duration(mean)))
 }
 
+fn verb(producers: &[(ClientKey, &Sending)]) -> &'static str {
+    if producers.iter().any(|(_, sending)| sending.has_unacknowledged) { "sent" } else { "wrote" }
+}
+
 fn written(
     producers: &[(ClientKey, &Sending)],
     records: u64,
@@ -265,7 +269,7 @@ fn written(
         .filter(|percent| *percent > 50)
         .map(|percent| format!(" ({percent}% with a null value)"))
         .unwrap_or_default();
-    format!("{who} wrote {}{nulls}{age}{answer}{end}", counted(records, "record"))
+    format!("{who} {} {}{nulls}{age}{answer}{end}", verb(producers), counted(records, "record"))
 }
 
 /// The time from the last write to the end of the capture, if it is far longer than any pause before.

@@ -17,6 +17,8 @@ const ROW: usize = 46;
 const TOP: usize = 24;
 /// The number of characters that fit in a box.
 const LETTERS: usize = 30;
+/// The verb for records with acks=0, which the broker may not have.
+const SENT: &str = "sent";
 
 /// The boxes of the producers or of the readers, and their lines to topics.
 #[derive(Default)]
@@ -32,19 +34,21 @@ struct Line {
     party: usize,
     topic: usize,
     records: Option<u64>,
+    /// What the party did with them.
+    verb: &'static str,
 }
 
 impl<'s> Side<'s> {
     /// The boxes are in the order of their first topics, so that few lines cross.
-    fn new(topics: impl Iterator<Item = &'s [Party]>, top: usize) -> Side<'s> {
+    fn new(topics: impl Iterator<Item = (&'s [Party], &'static str)>, top: usize) -> Side<'s> {
         let mut side = Side::default();
-        for (topic, parties) in topics.enumerate() {
+        for (topic, (parties, verb)) in topics.enumerate() {
             for Party { name, records } in parties {
                 if side.names.len() < top && !side.names.contains(&name.as_str()) {
                     side.names.push(name);
                 }
                 match side.names.iter().position(|known| known == name) {
-                    Some(party) => side.lines.push(Line { party, topic, records: *records }),
+                    Some(party) => side.lines.push(Line { party, topic, records: *records, verb }),
                     None => side.omitted += 1,
                 }
             }
@@ -52,10 +56,11 @@ impl<'s> Side<'s> {
         side
     }
 
-    fn boxes(&self, column: usize, verb: &str) -> Markup {
+    fn boxes(&self, column: usize, usual_verb: &str) -> Markup {
         html! {
             @for (row, name) in self.names.iter().enumerate() {
                 @let own = self.lines.iter().filter(|line| line.party == row);
+                @let verb = if own.clone().any(|line| line.verb == SENT) { SENT } else { usual_verb };
                 (node(column, row, name, &amount(verb, own.filter_map(|line| line.records).reduce(u64::saturating_add))))
             }
         }
@@ -68,8 +73,10 @@ pub fn section(charts: &ChartData) -> Markup {
     if flows.is_empty() {
         return html! {};
     }
-    let producers = Side::new(flows.iter().map(|flow| &*flow.producers), charts.top);
-    let readers = Side::new(flows.iter().map(|flow| &*flow.readers), charts.top);
+    let writes =
+        flows.iter().map(|flow| (&*flow.producers, if flow.has_unacknowledged { SENT } else { "wrote" }));
+    let producers = Side::new(writes, charts.top);
+    let readers = Side::new(flows.iter().map(|flow| (&*flow.readers, "fetched")), charts.top);
     let most =
         producers.lines.iter().chain(&readers.lines).filter_map(|line| line.records).max().unwrap_or(0);
     let rows = flows.len().max(producers.names.len()).max(readers.names.len());
@@ -80,8 +87,8 @@ pub fn section(charts: &ChartData) -> Markup {
             @for (column, title) in ["producers", "topics", "groups and other consumers"].iter().enumerate() {
                 text.about x=(left(column)) y="14" { (title) }
             }
-            @for line in &producers.lines { (link(0, [line.party, line.topic], line.records, most, "wrote")) }
-            @for line in &readers.lines { (link(1, [line.topic, line.party], line.records, most, "fetched")) }
+            @for line in &producers.lines { (link(0, [line.party, line.topic], line.records, most, line.verb)) }
+            @for line in &readers.lines { (link(1, [line.topic, line.party], line.records, most, line.verb)) }
             (producers.boxes(0, "wrote"))
             @for (row, flow) in flows.iter().enumerate() { (node(1, row, &flow.topic, &written(flow))) }
             (readers.boxes(2, "fetched"))
@@ -92,7 +99,7 @@ pub fn section(charts: &ChartData) -> Markup {
         h3 id="map" { "From producers to consumers" }
         (scrolled("map", map))
         @if is_partial { p.when { "Only " (charts.top) " entries per column are shown. Select others with --topic." } }
-        (details("map-data", "Data", &table(flows, [("wrote", &producers), ("fetched", &readers)])))
+        (details("map-data", "Data", &table(flows, [&producers, &readers])))
     }
 }
 
@@ -111,6 +118,7 @@ fn amount(verb: &str, records: Option<u64>) -> String {
 fn written(flow: &Flow) -> String {
     match flow.producers.iter().filter_map(|party| party.records).reduce(u64::saturating_add) {
         None => "no writes seen".to_owned(),
+        records if flow.has_unacknowledged => amount("producers sent", records),
         records => amount("received", records),
     }
 }
@@ -139,14 +147,14 @@ fn link(column: usize, rows: [usize; 2], records: Option<u64>, most: u64, verb: 
     }
 }
 
-fn table(flows: &[Flow], sides: [(&str, &Side<'_>); 2]) -> Table {
+fn table(flows: &[Flow], sides: [&Side<'_>; 2]) -> Table {
     let mut table = Table::new(["topic", "client or group", "records"]);
-    for (verb, side) in sides {
+    for side in sides {
         table.extend(side.lines.iter().map(|line| {
             [
                 Cell::plain(flows[line.topic].topic.clone()),
                 Cell::plain(side.names[line.party].to_owned()),
-                Cell::measured(amount(verb, line.records), line.records.unwrap_or(0)),
+                Cell::measured(amount(line.verb, line.records), line.records.unwrap_or(0)),
             ]
         }));
     }
