@@ -4,6 +4,7 @@ mod advice;
 mod capture_reports;
 mod checked;
 mod error_texts;
+mod filtered_reports;
 mod findings;
 mod frames;
 mod generated;

@@ -60,6 +60,14 @@ struct Checked<'c, L> {
     focus: Option<Focus>,
     conformance: Conformance<'c>,
     capture_points: Vec<String>,
+    omitted: Omitted,
+}
+
+/// What the filter has left out so far.
+#[derive(Default)]
+struct Omitted {
+    messages: bool,
+    connections: bool,
 }
 
 /// The views and the rules.
@@ -96,7 +104,14 @@ impl<'c, L: Listener> Check<'c, L> {
         let conformance = Conformance::new(catalogue, budget, wording);
         let listener = Listening::new(listener, catalogue, filter, budget);
         let focus = Focus::of(filter, budget);
-        let checked = Checked { judge, listener, focus, conformance, capture_points: Vec::new() };
+        let checked = Checked {
+            judge,
+            listener,
+            focus,
+            conformance,
+            capture_points: Vec::new(),
+            omitted: Omitted::default(),
+        };
         let sink = EventSink::deferring(catalogue, filter, budget, checked);
         let filter = filter.clone();
         Check { catalogue, budget: budget.clone(), sink, filter, ignored: Vec::new(), quotes_keys: true }
@@ -124,7 +139,8 @@ impl<'c, L: Listener> Check<'c, L> {
         if !self.quotes_keys {
             self.sink.receiver.judge.profiles.forget_key_texts();
         }
-        let Checked { judge, mut listener, mut focus, conformance, capture_points } = self.sink.receiver;
+        let Checked { judge, mut listener, mut focus, conformance, capture_points, omitted } =
+            self.sink.receiver;
         let Judge {
             messages,
             availability,
@@ -223,6 +239,8 @@ impl<'c, L: Listener> Check<'c, L> {
             is_only_padded: conformance.is_only_padded(),
             incomplete: self.budget.incomplete(),
             is_selection,
+            is_filtered: omitted.messages || omitted.connections,
+            omits_connections: omitted.connections,
             duration: cluster.times().map(Period::duration),
             start: cluster.start().or(cluster.times().map(|times| times.start)),
         };
@@ -252,8 +270,12 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
         if let Event::Closed(closed) | Event::Skipped(closed) = event {
             self.conformance.close_leg(closed);
         }
-        if let Event::Closed(closed) = event {
-            self.conformance.add_zeros(closed);
+        match event {
+            Event::Closed(closed) => self.conformance.add_zeros(closed),
+            Event::Skipped(closed) => {
+                self.omitted.connections |= closed.connection.is_kafka || closed.connection.is_kafka_port;
+            }
+            _ => {}
         }
     }
 
@@ -276,6 +298,7 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
     }
 
     fn read(&mut self, message: &Message<'_>, client: ClientKey, counting: Counting) -> io::Result<()> {
+        self.omitted.messages |= !counting.matches_filter;
         self.conformance.message(message, client, counting);
         Ok(())
     }

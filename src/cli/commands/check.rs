@@ -164,6 +164,7 @@ pub fn judge(
                 tables: &usual_tables(),
                 interval: None,
                 shows_records: true,
+                summarizes_selection: false,
             },
             account,
         ),
@@ -205,7 +206,11 @@ fn write(
             text::write(out, &findings, &origin, width, &theme)?;
             let ends_with_summary =
                 !findings.is_healthy() && args.report.file().is_none() && terminal().is_some();
-            if ends_with_summary { text::write_summary(out, &findings, width, &theme) } else { Ok(()) }
+            if ends_with_summary {
+                text::write_summary(out, &findings, &origin, width, &theme)
+            } else {
+                Ok(())
+            }
         }
     })?;
     Ok((findings, outcome))

@@ -218,6 +218,7 @@ fn report_messages(
         tables: choice,
         interval: args.interval,
         shows_records: false,
+        summarizes_selection: true,
     };
     html_report::write(inputs, (catalogue, filter), &args.capture, &args.report, contents, account)
         .map(|(_, outcome)| outcome)

@@ -105,6 +105,8 @@ pub struct Contents<'c> {
     pub interval: Option<i64>,
     /// Whether findings and their messages can show the content of records.
     pub shows_records: bool,
+    /// Whether it summarizes the traffic even if the filter removes messages.
+    pub summarizes_selection: bool,
 }
 
 /// Writes a report, and returns its findings.
@@ -116,7 +118,7 @@ pub fn write(
     (catalogue, filter): (&'static Catalogue, Filter),
     args: &CaptureArgs,
     output: &ReportArgs,
-    Contents { extent, ignored, tables: choice, interval, shows_records }: Contents<'_>,
+    Contents { extent, ignored, tables: choice, interval, shows_records, summarizes_selection }: Contents<'_>,
     account: &RunAccount,
 ) -> Result<(Findings, Outcome), Error> {
     // Whoever gets the report does not have the directory.
@@ -169,6 +171,7 @@ pub fn write(
         tables: &tables,
         charts: &charts,
         evidence: &messages,
+        summarizes_selection,
     };
     output.write(false, |out| printer.report(out, &report))?;
     Ok((findings, explain_tables(&tables, outcome)))

@@ -101,7 +101,8 @@ fn a_summary_and_a_timeline_have_only_their_period() {
         talk.answer(40_000, &produced(id, &[0]));
         talk.now += 998;
     }
-    let summary = kdissect(["check", "--from", "2500ms", "--to", "6500ms", "-"]).run_with(&talk.file()).ok();
+    let summary =
+        kdissect("stats --format html --from 2500ms --to 6500ms -".split(' ')).run_with(&talk.file()).ok();
     assert!(summary.contains("wrote 4 records"), "{summary}");
 
     let election = samples().join("walkthroughs/unclean_election.pcap.zst");
@@ -303,7 +304,7 @@ fn the_summary_the_map_and_the_table_of_topics_count_the_same_records() {
         let sum = |key: &str| -> u64 {
             tables["topics"].as_array().unwrap().iter().map(|row| row[key].as_u64().unwrap()).sum()
         };
-        let page = run(&["check", "--format", "html"]).ok();
+        let page = run(&["stats", "--format", "html"]).ok();
         let part = |start: &str, end: &str| {
             page.split_once(start).map_or("", |(_, rest)| rest.split_once(end).unwrap().0)
         };

@@ -14,7 +14,7 @@ pub fn check(input: &[u8]) {
     let findings = reader().rules(true).check(vec![CaptureInput::from_bytes("", input.to_vec())], |_| {});
     let mut out = Vec::new();
     text::write(&mut out, &findings, &Origin::default(), 100, &Theme::plain()).unwrap();
-    text::write_summary(&mut out, &findings, 100, &Theme::plain()).unwrap();
+    text::write_summary(&mut out, &findings, &Origin::default(), 100, &Theme::plain()).unwrap();
     json::write(&mut out, &findings, &Origin::default()).unwrap();
     output::check(&out);
 

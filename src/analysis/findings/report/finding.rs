@@ -32,6 +32,10 @@ pub struct Findings {
     pub(crate) incomplete: Vec<Incomplete>,
     /// Whether a period or conditions for content have selected among the findings.
     pub(crate) is_selection: bool,
+    /// Whether the filter has removed messages, so that a summary of the traffic would mislead.
+    pub(crate) is_filtered: bool,
+    /// Whether a filter by host or connection has kept connections from the analysis.
+    pub(crate) omits_connections: bool,
     /// The number of files of a log directory that were checked.
     pub(crate) files: u64,
     /// Whether all that is malformed in a capture is extra bytes that Kafka ignores.

@@ -33,6 +33,9 @@ pub const WORDING: Wording = Wording {
 pub(super) const OUTSIDE_PERIOD: &str =
     "This lies outside the period and does not count for --fail-on, but its consequences do.";
 
+/// What a report says instead of a summary of the traffic, whose figures would mix the selected messages with others.
+pub(super) const NO_SUMMARY: &str = "A filtered report has no summary of the traffic.";
+
 /// How findings refer to their input.
 #[derive(Default)]
 pub struct Origin {
@@ -51,6 +54,9 @@ pub trait EvidenceCommands {
 
     /// The command that is easiest to type.
     fn shortest(&self, finding: &Finding, findings: &Findings) -> Option<String>;
+
+    /// The command that shows the ledger of the same inputs, with the same filter.
+    fn ledger(&self) -> Option<String>;
 }
 
 impl Origin {
@@ -104,6 +110,15 @@ impl Timescale {
 pub(super) fn selection_note(findings: &Findings) -> &'static str {
     if findings.is_selection && !findings.list.is_empty() {
         " (findings keep the severity, times and counts of the whole capture)"
+    } else {
+        ""
+    }
+}
+
+/// The words after "no findings in 3 messages" if other connections can have some. Empty otherwise.
+pub(super) fn scope_note(findings: &Findings) -> &'static str {
+    if findings.omits_connections {
+        " of the selected connections (the others were not analyzed)"
     } else {
         ""
     }

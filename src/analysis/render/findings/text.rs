@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use super::blocks::{Block, blocks, distinct, subjects};
 use super::wrapped::Text;
-use super::{OUTSIDE_PERIOD, Origin, checked, overview, selection_note};
+use super::{NO_SUMMARY, OUTSIDE_PERIOD, Origin, checked, overview, scope_note, selection_note};
 use crate::analysis::findings::{Evidence, Finding, Findings, Subject};
 use crate::render::theme::{Role, Theme};
 use crate::support::escape;
@@ -42,7 +42,7 @@ pub fn write(
         text.line(&verdict(findings));
         write_asides(&mut text);
         write_remarks(&mut text, findings);
-        write_summary(&mut text.out, findings, width, theme)?;
+        write_summary(&mut text.out, findings, origin, width, theme)?;
     } else if blocks.len() > FEW {
         let shown = Vec::from_iter(sections().flat_map(|section| section.iter().take(MAX_SHOWN)));
         overview::write(&mut text, &shown, findings, origin);
@@ -65,12 +65,13 @@ fn verdict(findings: &Findings) -> String {
         return "nothing was checked: 0 messages".to_owned();
     }
     let doubt = if findings.is_complete() { "" } else { ", but the check is incomplete" };
+    let checked = checked(findings) + scope_note(findings);
     // Records that nobody reads here can be the very thing that the reader is looking for.
     if findings.list.iter().any(|finding| finding.is_aside) {
-        return format!("no proven harm in {}{doubt}", checked(findings));
+        return format!("no proven harm in {checked}{doubt}");
     }
     let info = if findings.list.is_empty() { "" } else { " apart from the info below" };
-    format!("no findings in {}{info}{doubt}", checked(findings))
+    format!("no findings in {checked}{info}{doubt}")
 }
 
 fn write_remarks(text: &mut Text<'_>, findings: &Findings) {
@@ -201,17 +202,28 @@ fn consequence(same: &[&Finding], causes: &[&Finding]) -> String {
     }
 }
 
-/// Writes what happened to the records, in at most 15 lines of `width` columns.
+/// Writes what happened to the records, in at most 15 lines of `width` columns. If a filter has removed messages, it
+/// names the command that counts them instead.
 ///
 /// # Errors
 /// If `out` cannot be written to.
 pub fn write_summary(
     out: &mut dyn Write,
     findings: &Findings,
+    origin: &Origin,
     width: usize,
     theme: &Theme,
 ) -> io::Result<()> {
     const MAX_LINES: usize = 14;
+    if findings.is_filtered && !findings.summary.is_empty() {
+        return match origin.commands.as_ref().and_then(|commands| commands.ledger()) {
+            Some(command) => writeln!(out, "\n{NO_SUMMARY} For that, run:\n  {command}"),
+            None => writeln!(
+                out,
+                "\n{NO_SUMMARY} For that, run:\n  kdissect stats --by ledger, with the same filter"
+            ),
+        };
+    }
     let mut text = Text::new(width, theme);
     if !findings.is_complete() && !findings.summary.is_empty() {
         text.paragraph("A limit was reached, so this summary may omit much of the capture.", "  ");
@@ -281,6 +293,8 @@ mod tests {
             capture_points: Vec::new(),
             incomplete: Vec::new(),
             is_selection: false,
+            is_filtered: false,
+            omits_connections: false,
             files: 0,
             is_only_padded: false,
             start: None,

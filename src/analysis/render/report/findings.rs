@@ -8,7 +8,7 @@ use super::time_axis::TimeAxis;
 use super::{Escaped, Report, folded, offsets, over_time};
 use crate::analysis::findings::{Finding, Subject};
 use crate::analysis::render::findings::html::evidence_and_cause;
-use crate::analysis::render::findings::{OUTSIDE_PERIOD, actions, checked, proof};
+use crate::analysis::render::findings::{OUTSIDE_PERIOD, actions, checked, proof, scope_note};
 use crate::capture::Time;
 use crate::render::message::html::incomplete;
 
@@ -24,7 +24,7 @@ pub fn section(report: &Report<'_>, time: Option<&TimeAxis>) -> Markup {
     html! {
         (incomplete(&findings.incomplete))
         @if findings.list.is_empty() && findings.is_of_nothing() { p { "Nothing was checked: 0 messages." } }
-        @else if findings.list.is_empty() { p { "No findings in " (checked(findings)) "." } }
+        @else if findings.list.is_empty() { p { "No findings in " (checked(findings)) (scope_note(findings)) "." } }
         @for (place, (causes, consequences)) in findings.diagnoses().enumerate() {
             @let (kind, severity) = (causes[0].kind, causes[0].severity.name());
             @let id = format!("finding-{place}");
@@ -36,7 +36,7 @@ pub fn section(report: &Report<'_>, time: Option<&TimeAxis>) -> Markup {
                 p { strong { "Why it matters:" } " " (kind.why) " " span.when { "(" (kind.reference) ")" } }
                 @for action in actions(&causes[..causes.len().min(OPEN)]) { p { strong { "Action:" } " " (Escaped(action)) } }
                 @if let Some(time) = time {
-                    @if let Some(chart) = offsets::of_finding(&causes[0], report, time) { (chart) }
+                    @if report.summarizes_traffic() { (offsets::of_finding(&causes[0], report, time).unwrap_or_default()) }
                     @if place == 0 || causes[0].series.is_some() {
                         (illustration(&causes[0], consequences, report, time).unwrap_or_default())
                     }

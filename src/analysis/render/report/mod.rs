@@ -20,7 +20,7 @@ use maud::{Markup, PreEscaped, html};
 
 use self::time_axis::TimeAxis;
 use super::columns::Described;
-use super::findings::{Origin, checked, proof, selection_note};
+use super::findings::{NO_SUMMARY, Origin, checked, proof, selection_note};
 use crate::analysis::ArrangedTable;
 use crate::analysis::charts::ChartData;
 use crate::analysis::findings::Findings;
@@ -50,9 +50,16 @@ pub struct Report<'r> {
     pub charts: &'r ChartData,
     /// The messages that the report refers to.
     pub evidence: &'r Messages,
+    /// Whether it summarizes the traffic even if the filter removes messages.
+    pub summarizes_selection: bool,
 }
 
 impl Report<'_> {
+    /// Whether it has the summary, the map and the curves of offsets.
+    fn summarizes_traffic(&self) -> bool {
+        self.summarizes_selection || !self.findings.is_filtered
+    }
+
     /// The axis that covers all messages and findings; `None` if nothing has a time.
     fn time_axis(&self) -> Option<TimeAxis> {
         let of_findings = self.findings.list.iter().filter_map(|finding| finding.evidence.times);
@@ -211,6 +218,9 @@ pub(crate) fn write_report(
         ("evidence", "Evidence", messages),
     ];
     sections.retain(|(_, _, content)| !content.0.is_empty());
+    if !report.summarizes_traffic() {
+        sections.retain(|(id, ..)| !matches!(*id, "summary" | "records"));
+    }
     let mut script = format!("\n\"use strict\";\n{SCRIPT}").into_bytes();
     if !evidence.numbers.is_empty() {
         write_viewer(&mut script)?;
@@ -220,6 +230,9 @@ pub(crate) fn write_report(
             h1 { (Escaped(title)) }
             p.title { (about(findings, charts.times)) }
             @if let Some(filter) = &report.origin.filter { p.title { "Filter: " code { (Escaped(filter)) } (selection_note(findings)) } }
+            @if !report.summarizes_traffic() {
+                p.title { (NO_SUMMARY) " For that, run " code { "kdissect stats --by ledger" } " with the same filter." }
+            }
             nav aria-label="sections" { @for (id, name, _) in &sections { a href={ "#" (id) } { (name) } " " } }
         }
         main {

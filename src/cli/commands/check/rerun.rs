@@ -29,8 +29,10 @@ pub struct Rerun {
     pub has_dates: bool,
     /// Whether the inputs were read as the messages of connections.
     pub is_of_messages: bool,
-    /// The other options with which `check` gets the same findings again. `None` if they should not be repeated.
-    pub check_options: Option<Vec<String>>,
+    /// The options of the filter. `None` if they should not be repeated.
+    pub filter_options: Option<Vec<String>>,
+    /// The options that leave out findings.
+    pub ignore_options: Vec<String>,
 }
 
 impl Rerun {
@@ -40,7 +42,8 @@ impl Rerun {
         if let Some(given) = &args.given
             && self.is_of_messages
         {
-            self.check_options = check_options(given, ignored);
+            self.filter_options = filter_options(given);
+            self.ignore_options = ignored.iter().map(|id| format!("--ignore={id}")).collect();
             filter = filter_text(given);
         }
         Origin { has_dates: self.has_dates, filter, commands: Some(Box::new(self)) }
@@ -98,22 +101,33 @@ impl EvidenceCommands for Rerun {
 
     fn shortest(&self, finding: &Finding, findings: &Findings) -> Option<String> {
         let direct = shell_command(&self.evidence(finding)?);
-        let Some(options) = &self.check_options else { return direct };
+        let Some(options) = &self.filter_options else { return direct };
         let id = finding.kind.id;
         let is_its_name =
             |name: &String| named(findings, name).is_some_and(|first| std::ptr::eq(first, finding));
         let names = [id.to_owned(), format!("{id}:{}", finding.severity.name())];
         let Some(name) = names.into_iter().find(is_its_name) else { return direct };
         let start = ["check".to_owned(), "--show".to_owned(), name];
-        let by_name = shell_command(&[&start[..], options, &self.schemas, &self.arguments].concat());
+        let by_name = shell_command(
+            &[&start[..], options, &self.ignore_options, &self.schemas, &self.arguments].concat(),
+        );
         // This one has no names from the input, so it also works if one of those cannot be quoted.
         [direct, by_name].into_iter().flatten().min_by_key(String::len)
     }
+
+    fn ledger(&self) -> Option<String> {
+        let options = self.filter_options.as_ref()?;
+        if self.arguments.is_empty() {
+            return None;
+        }
+        let start = ["stats", "--by", "ledger"].map(str::to_owned);
+        shell_command(&[&start[..], options, &self.schemas, &self.arguments].concat())
+    }
 }
 
-/// The options that change the findings in a capture, besides those for reading it. `None` if one searches the
-/// messages, since its text may be a secret and must not get into a report.
-fn check_options(given: &GivenArguments, ignored: &[String]) -> Option<Vec<String>> {
+/// The options of the filter. `None` if one searches the messages, since its text may be a secret and must not get into
+/// a report.
+fn filter_options(given: &GivenArguments) -> Option<Vec<String>> {
     let mut words = Vec::new();
     for GivenOption { long, value } in given.filters() {
         match value {
@@ -122,7 +136,6 @@ fn check_options(given: &GivenArguments, ignored: &[String]) -> Option<Vec<Strin
             None => words.push(format!("--{long}")),
         }
     }
-    words.extend(ignored.iter().map(|id| format!("--ignore={id}")));
     Some(words)
 }
 
