@@ -67,8 +67,3 @@ pub use table::{Row, Table, TableKind};
 pub(crate) use terms::TlsParameters;
 pub use terms::{Api, Client, Protocol, Software};
 pub use users::Users;
-
-/// Whether a filter selects a name. An empty one selects all.
-fn is_selected(wanted: &[String], name: &str) -> bool {
-    wanted.is_empty() || wanted.iter().any(|wanted| wanted == name)
-}

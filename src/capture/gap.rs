@@ -1,6 +1,14 @@
 //! What a capture lacks, and when.
 
-use super::{Endpoint, Period, Side};
+use std::collections::BTreeMap;
+
+use super::framing::SkipReason;
+use super::{CaptureNote, ClosedConnection, Endpoint, Message, Note, Period, Side, Time};
+
+/// The number of connections whose gaps are kept apart. Those of further ones count for all.
+const MAX_CONNECTIONS: usize = 1 << 16;
+const EARLIEST: Time = Time(i64::MIN);
+const LATEST: Time = Time(i64::MAX);
 
 /// Traffic that the capture lacks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -46,4 +54,92 @@ pub enum GapKind {
     /// The content of TLS records, but not their times. A session reports only the first such data of a connection,
     /// and a live capture can still get its secrets.
     Undecrypted,
+}
+
+/// Where a capture lacks messages or parts of them, or has not decrypted them.
+#[derive(Default)]
+pub struct Gaps {
+    /// The end of the last gap of each connection.
+    connections: BTreeMap<u64, Time>,
+    /// The end of the last gap that can have messages of any connection.
+    common: Option<Time>,
+}
+
+impl Gaps {
+    /// Whether a connection can lack something from a time on. `None` is the start of the capture.
+    pub fn are_in(&self, connection: u64, since: Option<Time>) -> bool {
+        let end = self.common.max(self.connections.get(&connection).copied());
+        end.is_some() && end >= since
+    }
+
+    /// Whether any connection can lack something.
+    pub fn are_anywhere(&self) -> bool {
+        self.common.is_some() || !self.connections.is_empty()
+    }
+
+    /// Whether a connection has a gap of its own.
+    pub fn has_connection(&self, connection: u64) -> bool {
+        self.connections.contains_key(&connection)
+    }
+
+    /// Drops the gaps of a connection that does not matter.
+    pub fn forget(&mut self, connection: u64) {
+        self.connections.remove(&connection);
+    }
+
+    /// Adds a message, which is a gap if it is truncated.
+    pub fn add_message(&mut self, message: &Message<'_>) {
+        if message.missing + message.not_kept > 0 {
+            self.add(message.connection, message.last.time.unwrap_or(LATEST));
+        }
+    }
+
+    /// Adds the text of a note. An error of the whole capture can affect any connection.
+    pub fn add_text(&mut self, note: &Note) {
+        if note.is_error && note.connection.is_none() {
+            self.common = Some(LATEST);
+        }
+    }
+
+    /// Adds a note, which is a gap if it is about skipped bytes.
+    pub fn add_note(&mut self, note: &CaptureNote) {
+        let CaptureNote::Skipped { connection, reason, .. } = *note else { return };
+        match reason {
+            // These come before the first message, or with a gap that has their time.
+            SkipReason::Midway | SkipReason::Gap => self.add(connection, EARLIEST),
+            SkipReason::BadSize | SkipReason::Padding => self.add(connection, LATEST),
+        }
+    }
+
+    /// Adds the end of a connection.
+    pub fn add_closed(&mut self, closed: &ClosedConnection) {
+        let has_unplaced_gap =
+            closed.is_kafka && closed.missing > 0 && !self.are_in(closed.number, closed.first.time);
+        if closed.is_encrypted && !closed.is_kafka && !closed.is_kafka_port {
+            self.forget(closed.number);
+        } else if closed.hides_messages() || has_unplaced_gap {
+            self.add(closed.number, LATEST);
+        }
+    }
+
+    /// Adds a gap.
+    pub fn add_gap(&mut self, gap: &Gap) {
+        match gap {
+            // Any capture begins at some point.
+            Gap::Connection(gap) if gap.kind == GapKind::Beginning => {}
+            Gap::Connection(gap) if gap.kind == GapKind::OmittedElsewhere => self.common = Some(LATEST),
+            Gap::Connection(gap) if gap.kind == GapKind::Undecrypted => self.add(gap.connection, LATEST),
+            Gap::Connection(gap) => self.add(gap.connection, gap.period.end),
+            Gap::Blackout(period) => self.common = self.common.max(Some(period.end)),
+        }
+    }
+
+    fn add(&mut self, connection: u64, end: Time) {
+        if self.connections.len() < MAX_CONNECTIONS || self.has_connection(connection) {
+            let known = self.connections.entry(connection).or_insert(end);
+            *known = end.max(*known);
+        } else {
+            self.common = self.common.max(Some(end));
+        }
+    }
 }

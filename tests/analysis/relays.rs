@@ -4,6 +4,7 @@
 mod account;
 mod audit;
 mod routine;
+mod tenants;
 
 use std::collections::HashMap;
 use std::net::SocketAddr;

@@ -36,8 +36,8 @@ pub use history::{
 };
 use identities::Identity;
 pub use members::{MemberKey, Presence, Sender, Standing};
-pub(super) use naming::NameOfId;
 use naming::Scoped;
+pub(super) use naming::{Name, NameOfId, NamedKey};
 pub use topics::Topic;
 pub(crate) use transactions::{Fate, Transaction, TransactionActivity};
 
@@ -92,6 +92,8 @@ pub struct Cluster {
     /// The transactional id of each producer id.
     producers: Table<(ClusterKey, i64), TransactionKey>,
     ended: Vec<transactions::Ended>,
+    /// The name on the other side of a relay, for what the relay renames.
+    other_names: Table<NamedKey, String>,
 }
 
 impl Cluster {
@@ -116,6 +118,7 @@ impl Cluster {
             transactions: Named::new(budget, "some transactional ids are counted together"),
             producers: table(budget),
             ended: Vec::new(),
+            other_names: table(budget),
         }
     }
 

@@ -34,7 +34,38 @@ pub(in crate::analysis) struct NameOfId<'n> {
     pub is_inferred: bool,
 }
 
+/// A name with its kind.
+#[derive(Clone, Copy)]
+pub(in crate::analysis) enum Name<'n> {
+    Topic(&'n str),
+    Group(&'n str),
+    Transaction(&'n str),
+}
+
+/// The key of something that has a [`Name`].
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(in crate::analysis) enum NamedKey {
+    Topic(TopicKey),
+    Group(GroupKey),
+    Transaction(TransactionKey),
+}
+
+impl HeapSize for NamedKey {}
+
 impl<V> Named<Scoped, V> {
+    fn has(&self, cluster: ClusterKey, name: &str) -> bool {
+        self.0.index(&Scoped { cluster, name }).is_some()
+    }
+
+    /// Gives a key another name, unless that is taken.
+    fn change(&mut self, cluster: ClusterKey, old: &str, new: &str) {
+        if let Some(index) = self.0.index(&Scoped { cluster, name: old })
+            && !self.has(cluster, new)
+        {
+            self.0.rename(index, Scoped { cluster, name: new.to_owned() });
+        }
+    }
+
     pub(super) fn scoped_key(&mut self, cluster: ClusterKey, name: &str, new: impl FnOnce() -> V) -> u32 {
         self.key(&Scoped { cluster, name }, || (Scoped { cluster, name: name.to_owned() }, new()))
     }
@@ -67,6 +98,58 @@ impl Cluster {
 
     pub(in crate::analysis) fn topic_named(&mut self, cluster: ClusterKey, name: &str) -> TopicKey {
         TopicKey(self.topics.named.scoped_key(cluster, name, || Topic { is_named: true, ..Topic::default() }))
+    }
+
+    pub(in crate::analysis) fn has_name(&self, cluster: ClusterKey, name: Name<'_>) -> bool {
+        match name {
+            Name::Topic(name) => self.topics.named.has(cluster, name),
+            Name::Group(name) => self.groups.has(cluster, name),
+            Name::Transaction(name) => self.transactions.has(cluster, name),
+        }
+    }
+
+    /// Adds the name that something has on the other side of a relay. A filter finds it by either.
+    pub(in crate::analysis) fn add_other_name(&mut self, cluster: ClusterKey, name: Name<'_>, other: &str) {
+        let key = match name {
+            Name::Topic(name) => NamedKey::Topic(self.topic_named(cluster, name)),
+            Name::Group(name) => NamedKey::Group(self.group_named(cluster, name)),
+            Name::Transaction(name) => NamedKey::Transaction(self.transaction_named(cluster, name)),
+        };
+        self.other_names.insert(key, other.to_owned());
+    }
+
+    /// Lets something go by its name on the other side of a relay.
+    pub(in crate::analysis) fn change_name(&mut self, cluster: ClusterKey, name: Name<'_>, new: &str) {
+        let (Name::Topic(old) | Name::Group(old) | Name::Transaction(old)) = name;
+        self.add_other_name(cluster, name, old);
+        match name {
+            Name::Topic(_) => self.topics.named.change(cluster, old, new),
+            Name::Group(_) => self.groups.change(cluster, old, new),
+            Name::Transaction(_) => self.transactions.change(cluster, old, new),
+        }
+    }
+
+    /// The keys of all that a relay renames.
+    pub(in crate::analysis) fn renamed_keys(&self) -> impl Iterator<Item = NamedKey> {
+        self.other_names.iter().map(|(key, _)| *key)
+    }
+
+    /// Whether a name is that of a key on the other side of a relay.
+    pub(super) fn is_other_name(&self, key: NamedKey, name: &str) -> bool {
+        self.other_names.get(&key).is_some_and(|other| other == name)
+    }
+
+    /// Whether a group has one of some names.
+    pub fn is_group_among(&self, names: &[String], key: GroupKey) -> bool {
+        names
+            .iter()
+            .any(|name| name == self.group_name(key) || self.is_other_name(NamedKey::Group(key), name))
+    }
+
+    /// Whether a transactional id is one of some.
+    pub fn is_transaction_among(&self, ids: &[String], key: TransactionKey) -> bool {
+        let own = self.transactions.name(key.0).map(|scoped| &scoped.name);
+        ids.iter().any(|id| Some(id) == own || self.is_other_name(NamedKey::Transaction(key), id))
     }
 
     /// The key of a topic id. If the id had no name so far or another one, it can get another key.

@@ -1,6 +1,6 @@
 //! Topics with their names and ids, and the replicas and offsets of their partitions.
 
-use super::naming::Scoped;
+use super::naming::{NamedKey, Scoped};
 use super::{Cluster, ClusterKey, Known, Named, PartitionHistory, PartitionKey, TopicKey, UNKNOWN, table};
 use crate::analysis::events::{Details, Exchange, Listed, Replicas, Status, TopicMetadata};
 use crate::capture::Time;
@@ -80,6 +80,7 @@ impl Cluster {
         let id = || self.topic(self.canonical(key))?.id;
         let is_it = |wanted: &String| {
             wanted == self.topic_name(key)
+                || self.is_other_name(NamedKey::Topic(self.canonical(key)), wanted)
                 || parse_topic_id(wanted).is_some_and(|wanted| Some(wanted) == id())
         };
         wanted.is_empty() || wanted.iter().any(is_it)

@@ -9,7 +9,7 @@ use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, Lag, PartitionKey};
 use crate::analysis::events::{Details, Event, Status};
 use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, RowLimit, Top, account};
-use crate::analysis::{Protocol, Table, is_selected};
+use crate::analysis::{Protocol, Table};
 use crate::query::Filter;
 use crate::support::budget::{self, Budget};
 
@@ -151,7 +151,7 @@ impl Counter for Commits {
             return;
         }
         for group in &exchange.groups {
-            if is_selected(&self.wanted, cluster.group_name(*group)) {
+            if self.wanted.is_empty() || cluster.is_group_among(&self.wanted, *group) {
                 self.groups.get_or_default(group);
             }
         }

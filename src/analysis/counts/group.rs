@@ -5,7 +5,7 @@ use crate::analysis::cluster::{Cluster, GroupKey, Lag, TransactionKey};
 use crate::analysis::events::{Details, Event, Exchange, MemberAction, Outcome, Stamp, Status};
 use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, RowLimit, Rows, account};
-use crate::analysis::{Protocol, Rebalances, Row, Table, is_selected};
+use crate::analysis::{Protocol, Rebalances, Row, Table};
 use crate::protocol::api_keys::OFFSET_FETCH;
 use crate::protocol::layout::Marks;
 use crate::query::{Filter, expression};
@@ -165,7 +165,7 @@ impl Counter for Groups {
             }
         }
         for group in exchange.groups.iter().filter(|_| exchange.is_selected()) {
-            if is_selected(&self.wanted, cluster.group_name(*group)) {
+            if self.wanted.is_empty() || cluster.is_group_among(&self.wanted, *group) {
                 self.add(*group, exchange);
             }
         }

@@ -7,7 +7,7 @@ use hashbrown::Equivalent;
 
 use super::{Details, Exchange, MemberFacts};
 use crate::analysis::keys::{ClusterKey, GroupKey, Placement, TopicKey, TransactionKey};
-use crate::capture::TopicNames;
+use crate::capture::{Endpoint, TopicNames};
 use crate::support::budget::{Budget, HeapSize, Table};
 
 /// All labels so far. Each is the index of its row.
@@ -38,6 +38,8 @@ pub(in crate::analysis) struct TopicLabel {
     pub is_inferred: bool,
     /// For an id, where it was first used.
     pub placement: Placement,
+    /// The endpoint of the first exchange that has got its key.
+    pub first_server: Option<Endpoint>,
 }
 
 /// The labels of a topic id and of its name.
@@ -94,6 +96,11 @@ impl Labels {
         (label != TopicKey::OTHERS).then(|| self.topics.at(label.0 as usize))
     }
 
+    /// The row of a label other than [`TopicKey::OTHERS`].
+    pub fn topic_mut(&mut self, label: TopicKey) -> &mut TopicLabel {
+        self.topics.at_mut(label.0 as usize)
+    }
+
     pub fn is_name(&self, label: TopicKey) -> bool {
         matches!(self.topic(label), Some((Spelling::Name(_), _)))
     }
@@ -125,7 +132,7 @@ impl Labels {
     /// Gives an id the name that a message states.
     pub fn state(&mut self, tie: Tie) {
         if self.lacks_stated_name(tie.id) {
-            let topic = self.topics.at_mut(tie.id.0 as usize);
+            let topic = self.topic_mut(tie.id);
             topic.name = Some(tie.name);
             topic.is_inferred = false;
             self.unnamed -= 1;
@@ -134,7 +141,7 @@ impl Labels {
 
     /// Gives an id without a name the one that its records or offsets suggest.
     pub fn infer(&mut self, tie: Tie) {
-        let topic = self.topics.at_mut(tie.id.0 as usize);
+        let topic = self.topic_mut(tie.id);
         topic.name = Some(tie.name);
         topic.is_inferred = true;
     }

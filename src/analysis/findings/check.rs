@@ -135,7 +135,7 @@ impl<'c, L: Listener> Check<'c, L> {
     /// Returns the findings, and what `finish` makes of the listener.
     pub fn finish<T>(mut self, finish: impl FnOnce(L, &Cluster, &Ledger) -> T) -> (Findings, T) {
         self.sink.finish();
-        self.sink.receiver.conformance.finish_relays(self.sink.events.cluster());
+        self.sink.receiver.conformance.finish_relays();
         if !self.quotes_keys {
             self.sink.receiver.judge.profiles.forget_key_texts();
         }

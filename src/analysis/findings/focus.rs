@@ -10,7 +10,7 @@ use super::diagnosis::Key;
 use super::report::Route;
 use super::tools::rows::Rows;
 use super::{Finding, Subject};
-use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
+use crate::analysis::cluster::{ClientKey, Cluster, NamedKey, TopicKey};
 use crate::analysis::events::labels::Slot;
 use crate::analysis::events::{Details, Event, Exchange, Sent};
 use crate::analysis::ledger::Ledger;
@@ -94,6 +94,9 @@ impl Focus {
     /// Adds what only the ledger knows, as a Fetch request names no group: the groups of the selected consumers, and the
     /// topics that the selected groups read.
     pub fn complete(&mut self, ledger: &Ledger, cluster: &Cluster) {
+        if self.repeated > 0 {
+            self.add_renamed(cluster);
+        }
         // A topic id can have got its name after the last message that matches.
         for topic in Vec::from_iter(self.keys.iter().filter_map(|(key, _)| key.topic())) {
             self.keys.set(Key::Topic(cluster.canonical(topic)), ());
@@ -109,6 +112,21 @@ impl Focus {
                 self.keys.set(Key::Group(group), ());
             } else if !self.filter.groups.is_empty() && self.has(Key::Group(group), cluster) {
                 self.add_topic(topic, cluster);
+            }
+        }
+    }
+
+    /// Adds what the filter names as the broker does. That matches only on the second leg, whose exchanges have no keys.
+    fn add_renamed(&mut self, cluster: &Cluster) {
+        for key in cluster.renamed_keys() {
+            match key {
+                NamedKey::Topic(topic) if !self.filter.topics.is_empty() => {
+                    _ = self.add_topic(topic, cluster)
+                }
+                NamedKey::Group(group) if cluster.is_group_among(&self.filter.groups, group) => {
+                    self.keys.set(Key::Group(group), ());
+                }
+                _ => {}
             }
         }
     }

@@ -13,6 +13,7 @@ use std::collections::VecDeque;
 use super::Observer;
 use super::inference::Clues;
 use super::naming;
+use super::renames::Renames;
 use super::step::{Labeled, Stage, Step};
 use crate::analysis::cluster::{Cluster, Placement, TopicKey};
 use crate::analysis::coverage::{Coverage, View};
@@ -36,6 +37,7 @@ pub(super) struct Backlog {
     pub cluster: Cluster,
     pub ledger: Ledger,
     pub labels: Labels,
+    pub renames: Renames,
     clues: Clues,
     patience: Patience,
     /// The times of the first and of the last packet that was read.
@@ -62,6 +64,8 @@ enum Doubt {
     Cluster(Placement),
     /// The label of a topic id.
     Name(TopicKey),
+    /// The number of a request that a relay may rename.
+    Renaming(u64),
 }
 
 impl Backlog {
@@ -70,6 +74,7 @@ impl Backlog {
             cluster: Cluster::new(budget),
             ledger: Ledger::new(budget),
             labels: Labels::new(budget),
+            renames: Renames::new(budget),
             clues: Clues::new(budget),
             patience,
             times: None,
@@ -84,9 +89,21 @@ impl Backlog {
     /// Adds the next step, and applies all that need not wait any longer.
     pub fn push(&mut self, mut step: Step<'_>, emit: Observer<'_>) {
         self.learn(&step);
+        if self.renames.are_any()
+            && let Step::Exchange(labeled) = &mut step
+        {
+            self.renames.add_exchange(labeled, &self.labels);
+        }
         self.release(emit);
         if self.waiting.is_empty() {
-            find_doubts(&mut step, self.patience, &self.cluster, &self.labels, &mut self.awaited);
+            find_doubts(
+                &mut step,
+                self.patience,
+                &self.cluster,
+                &self.labels,
+                &self.renames,
+                &mut self.awaited,
+            );
             if self.awaited.is_empty() {
                 return self.pass(step, emit);
             }
@@ -151,7 +168,7 @@ impl Backlog {
     fn release(&mut self, emit: Observer<'_>) {
         while !self.waiting.is_empty() {
             while let Some(doubt) = self.awaited.last() {
-                if doubt.is_open(&self.cluster, &self.labels) {
+                if doubt.is_open(&self.cluster, &self.labels, &self.renames) {
                     return;
                 }
                 self.awaited.pop();
@@ -164,7 +181,14 @@ impl Backlog {
     fn find_first_doubts(&mut self) {
         self.awaited.clear();
         if let Some(first) = self.waiting.front_mut() {
-            find_doubts(&mut first.step, self.patience, &self.cluster, &self.labels, &mut self.awaited);
+            find_doubts(
+                &mut first.step,
+                self.patience,
+                &self.cluster,
+                &self.labels,
+                &self.renames,
+                &mut self.awaited,
+            );
         }
     }
 
@@ -188,7 +212,12 @@ impl Backlog {
         true
     }
 
-    fn apply(&mut self, step: Step<'_>, times: Option<Period>, emit: Observer<'_>) {
+    fn apply(&mut self, mut step: Step<'_>, times: Option<Period>, emit: Observer<'_>) {
+        if self.renames.are_any()
+            && let Step::Exchange(labeled) = &mut step
+        {
+            self.renames.relabel(labeled, &mut self.labels, &mut self.cluster);
+        }
         self.cluster.advance(times);
         step.apply(&mut self.cluster, &mut self.ledger, &mut self.labels, emit);
     }
@@ -210,9 +239,10 @@ impl Backlog {
 
 impl Doubt {
     /// Whether steps have to wait for it. Once one has stopped waiting, no other does.
-    fn is_open(self, cluster: &Cluster, labels: &Labels) -> bool {
+    fn is_open(self, cluster: &Cluster, labels: &Labels, renames: &Renames) -> bool {
         match self {
             Doubt::Cluster(placement) => cluster.clusters.is_in_doubt(placement),
+            Doubt::Renaming(request) => renames.awaits(request),
             Doubt::Name(id) => {
                 labels.lacks_stated_name(id) && labels.topic(id).is_some_and(|(_, id)| id.last_key.is_none())
             }
@@ -226,16 +256,18 @@ fn find_doubts(
     patience: Patience,
     cluster: &Cluster,
     labels: &Labels,
+    renames: &Renames,
     found: &mut Vec<Doubt>,
 ) {
     let Step::Exchange(Labeled { exchange, placement, is_repeated: false, .. }) = step else { return };
     let mut add = |doubt: Doubt| {
-        if found.last() != Some(&doubt) && doubt.is_open(cluster, labels) {
+        if found.last() != Some(&doubt) && doubt.is_open(cluster, labels, renames) {
             found.push(doubt);
         }
     };
     if patience != Patience::None {
         add(Doubt::Cluster(*placement));
+        add(Doubt::Renaming(exchange.request.number));
     }
     if patience == Patience::All && labels.has_unnamed_ids() {
         exchange.visit_slots(&mut |slot| {

@@ -10,8 +10,10 @@ mod exchanges;
 mod greetings;
 mod inference;
 mod legs;
+mod name_pairs;
 mod naming;
 mod period;
+mod renames;
 mod sink;
 mod step;
 
@@ -42,6 +44,7 @@ use crate::protocol::layout::{Catalogue, Marks};
 use crate::support::budget::{Account, Budget, Share, Table};
 use backlog::Backlog;
 use exchanges::Pending;
+use name_pairs::NamePairs;
 use step::{Ended, Labeled, Stage, Step};
 
 type Observer<'o> = &'o mut dyn EventReceiver;
@@ -61,6 +64,8 @@ pub struct Events<'c> {
     shared: Table<(u64, ClientKey), ()>,
     /// The connections that are legs of a relay.
     legs: Table<u64, Legs>,
+    /// `None` until a relay has shown itself.
+    name_pairs: Option<Box<NamePairs>>,
     flows: Flows,
     undecrypted: UndecryptedConnections,
     /// The topics of the filter. The errors of others do not count for a message.
@@ -106,6 +111,7 @@ impl<'c> Events<'c> {
             extras: Table::new(account()),
             shared: Table::new(account()),
             legs: Table::new(account()),
+            name_pairs: None,
             flows: Flows::new(budget),
             undecrypted: UndecryptedConnections::new(budget),
             topics: Vec::new(),
@@ -150,6 +156,10 @@ impl<'c> Events<'c> {
         counting: Counting,
         emit: Observer<'_>,
     ) -> ClientKey {
+        if message.first_leg.is_some() || self.name_pairs.is_some() {
+            let pairs = self.name_pairs.get_or_insert_with(|| Box::new(NamePairs::new(&self.budget)));
+            pairs.add(message, &mut self.backlog.labels, &mut self.backlog.renames);
+        }
         let (sent, placement) = self.sent(message, names, counting, emit);
         // A relay can rename topics, and an id keeps the first name that it gets.
         let names = if counting.is_repeated && message.tree.names_topics() { &*NO_NAMES } else { names };
@@ -237,6 +247,9 @@ impl<'c> Events<'c> {
 
     /// Adds what the capture lacks.
     fn gap(&mut self, gap: &Gap, emit: Observer<'_>) {
+        if let Some(pairs) = &mut self.name_pairs {
+            pairs.add_gap(gap);
+        }
         let client = match gap {
             // Coverage gets the connection at its end, when no secrets can follow.
             Gap::Connection(first) if first.kind == GapKind::Undecrypted => {
@@ -284,6 +297,9 @@ impl<'c> Events<'c> {
     /// Ends a connection. `stage` is that for its remaining requests.
     fn end(&mut self, connection: &ClosedConnection, stage: Stage, emit: Observer<'_>) {
         let number = connection.number;
+        if let Some(pairs) = &mut self.name_pairs {
+            pairs.close(connection, &self.backlog.labels, &mut self.backlog.renames);
+        }
         while let Some(labeled) = self.take_oldest(number) {
             self.complete(Labeled { stage, ..labeled }, Outcome::Unknown, emit);
         }

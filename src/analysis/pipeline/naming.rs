@@ -3,6 +3,7 @@
 use crate::analysis::cluster::{Cluster, ClusterKey, NameOfId, Placement, TopicKey};
 use crate::analysis::events::Exchange;
 use crate::analysis::events::labels::{Labels, LastKey, Slot, Spelling};
+use crate::capture::Endpoint;
 use crate::protocol::api_keys::{
     API_VERSIONS, DESCRIBE_CLUSTER, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE,
 };
@@ -20,8 +21,9 @@ pub(super) fn give_keys(
 ) {
     let scope = cluster.clusters.serve(placement, BOOTSTRAP.contains(&exchange.api));
     exchange.cluster = scope;
+    let server = exchange.broker;
     exchange.visit_slots(&mut |slot| match slot {
-        Slot::Topic(topic) => *topic = topic_key(*topic, scope, labels, cluster),
+        Slot::Topic(topic) => *topic = topic_key(*topic, scope, Some(server), labels, cluster),
         Slot::Group(group) => {
             let new = |name: &str| cluster.group_named(scope, name);
             *group = key_of_name(&mut labels.groups, group.0, scope, new);
@@ -35,12 +37,18 @@ pub(super) fn give_keys(
 
 /// Passes on the new name of a topic id, if that has a key already.
 pub(super) fn rename(id: TopicKey, labels: &mut Labels, cluster: &mut Cluster) {
-    if let Some((scope, _)) = labels.topics.at_mut(id.0 as usize).last_key.take() {
-        topic_key(id, scope, labels, cluster);
+    if let Some((scope, _)) = labels.topic_mut(id).last_key.take() {
+        topic_key(id, scope, None, labels, cluster);
     }
 }
 
-fn topic_key(label: TopicKey, scope: ClusterKey, labels: &mut Labels, cluster: &mut Cluster) -> TopicKey {
+fn topic_key(
+    label: TopicKey,
+    scope: ClusterKey,
+    server: Option<Endpoint>,
+    labels: &mut Labels,
+    cluster: &mut Cluster,
+) -> TopicKey {
     let Some((spelling, topic)) = labels.topic(label) else { return TopicKey::OTHERS };
     if let Some((last_scope, key)) = topic.last_key
         && last_scope == scope
@@ -57,7 +65,9 @@ fn topic_key(label: TopicKey, scope: ClusterKey, labels: &mut Labels, cluster: &
             cluster.topic_with_id(scope, *id, name)
         }
     };
-    labels.topics.at_mut(label.0 as usize).last_key = Some((scope, key));
+    let topic = labels.topic_mut(label);
+    topic.last_key = Some((scope, key));
+    topic.first_server = topic.first_server.or(server);
     key
 }
 

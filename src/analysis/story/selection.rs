@@ -24,7 +24,7 @@ pub struct Selection {
 impl Selection {
     /// Whether the filter names a group.
     pub(super) fn has_group(&self, group: GroupKey, cluster: &Cluster) -> bool {
-        self.groups.iter().any(|name| name == cluster.group_name(group))
+        cluster.is_group_among(&self.groups, group)
     }
 
     /// Whether the filter names a group, or none at all.
@@ -62,7 +62,7 @@ impl Selection {
         cluster: &Cluster,
     ) -> bool {
         let ids = [id, producer.and_then(|producer| cluster.transaction_of(exchange.cluster, producer.id))];
-        let is_wanted = |key| self.transactional_ids.iter().any(|id| id == cluster.transactional_id(key));
+        let is_wanted = |key| cluster.is_transaction_among(&self.transactional_ids, key);
         !self.is_by_producer()
             || producer.is_some_and(|producer| self.producer_ids.contains(&producer.id))
             || ids.into_iter().flatten().any(is_wanted)

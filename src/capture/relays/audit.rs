@@ -5,20 +5,23 @@
 
 use std::collections::BTreeMap;
 
-use super::FirstLeg;
 use super::content::{Content, key_of};
 use super::exchanges::{Attribution, Doubt, Ending, Exchanges, Reported};
 use super::lookup::{Fit, Lookup, RequestPlace};
 use super::outcomes::Rejection;
 use super::recent::as_first_leg;
 use super::routes::Caller;
-use super::unattributed::Unattributed;
-use crate::capture::{ClosedConnection, Duration, Endpoint, Gap, Identity, Message, Side, Time};
+use super::unattributed::{BrokerSide, Unattributed};
+use super::{FirstLeg, RelayEnds};
+use crate::capture::{
+    CaptureNote, ClosedConnection, Duration, Endpoint, Gap, Gaps, Identity, Message, Side, Time,
+};
 use crate::support::budget::{Budget, Table};
 
 const NO_ROOM: &str = "some messages of a relay were not paired";
-/// The most reports that wait for the end of the capture, and the most requests of second legs that wait for a response.
+/// The most held reports that unattributed traffic can refute. Any capture has some, with or without a relay.
 const MAX_DOUBTFUL: usize = 10_000;
+/// The most requests of second legs that wait for a response.
 const MAX_UNANSWERED: usize = 1 << 16;
 
 /// What a relay has done. `T` is what the caller keeps of a message.
@@ -82,12 +85,21 @@ pub enum Relayed<T> {
     },
 }
 
-/// Receives what a relay has done, with the first leg and the number of the second, if there is one.
-pub type Receiver<'r, T> = &'r mut dyn FnMut(FirstLeg, Option<u64>, Relayed<T>);
+/// What the user of an [`Audit`] keeps of a message.
+pub trait KeptMessage: Sized {
+    /// The most reports that are held until the end of the capture.
+    const MAX_HELD: usize = usize::MAX;
+
+    /// Reduces a report that is to be held to what will be needed of it, if anything.
+    fn held(found: Relayed<Self>) -> Option<Relayed<Self>> {
+        Some(found)
+    }
+}
 
 /// Follows the messages of a sink that [counts once](super::LegUse::CountOnce).
 ///
-/// What is dropped, added or answered is only true if the capture has no gaps on either leg. Those can show later.
+/// Each report is final. One that rests on the absence of a message is held until the end of the capture, and is left out
+/// if a gap can hide that message.
 pub struct Audit<T> {
     connections: Table<u64, Exchanges<T>>,
     /// The first leg that each second leg had last.
@@ -99,14 +111,17 @@ pub struct Audit<T> {
     responded: Lookup,
     unattributed: Unattributed,
     reports: Vec<Reported<T>>,
-    /// The reports that unattributed traffic can still refute.
-    doubtful: Vec<Reported<T>>,
+    relays: RelayEnds,
+    gaps: Gaps,
+    /// The reports that wait for the end of the capture, and the number of those with a [`Doubt`].
+    held: Vec<Reported<T>>,
+    doubtful: usize,
     /// The number of such reports about relays that had no room.
     unjudged: u64,
     now: Option<Time>,
 }
 
-impl<T> Audit<T> {
+impl<T: KeptMessage> Audit<T> {
     /// Begins without messages.
     pub fn new(budget: &Budget) -> Audit<T> {
         Audit {
@@ -117,7 +132,10 @@ impl<T> Audit<T> {
             responded: Lookup::new(budget),
             unattributed: Unattributed::new(budget),
             reports: Vec::new(),
-            doubtful: Vec::new(),
+            relays: RelayEnds::default(),
+            gaps: Gaps::default(),
+            held: Vec::new(),
+            doubtful: 0,
             unjudged: 0,
             now: None,
         }
@@ -129,18 +147,29 @@ impl<T> Audit<T> {
         message: &Message<'_>,
         is_selected: bool,
         keep: impl FnOnce() -> T,
-        receiver: Receiver<'_, T>,
-    ) {
+    ) -> Vec<Reported<T>> {
         self.now = self.now.max(message.last.time);
+        self.gaps.add_message(message);
         let is_request = matches!(message.identity, Identity::Request);
         match (message.first_leg, message.response_to) {
             (None, _) if is_request => self.add_request(message, is_selected, keep),
             (None, Some(request)) => self.add_response(message, request, is_selected, keep),
             (Some(&first), _) if is_request => self.add_copy(message, first, is_selected, keep()),
             (Some(&first), Some(copy)) => self.add_response_to_copy(message, first, copy, is_selected, keep),
-            (_, None) => {}
+            (Some(&first), None) => self.add_relay(first, as_first_leg(message)),
+            (None, None) => {}
         }
-        self.deliver(receiver);
+        self.deliver()
+    }
+
+    /// The addresses of the relays that have shown themselves.
+    pub fn relays(&self) -> &RelayEnds {
+        &self.relays
+    }
+
+    /// Whether the capture lacks something of a connection.
+    pub fn has_gaps_in(&self, connection: u64) -> bool {
+        self.gaps.are_in(connection, None)
     }
 
     /// Whether a message is on a connection to or from a relay that has shown itself.
@@ -150,7 +179,7 @@ impl<T> Audit<T> {
 
     /// Whether a relay that has shown itself listens at an endpoint.
     pub(crate) fn is_front(&self, endpoint: Endpoint) -> bool {
-        self.unattributed.is_front(endpoint)
+        self.relays.fronts.contains(&endpoint)
     }
 
     /// The number of messages that a relay may have dropped or answered, and that were too many to report.
@@ -165,6 +194,7 @@ impl<T> Audit<T> {
 
     /// Notes that messages are missing.
     pub fn add_gap(&mut self, gap: &Gap) {
+        self.gaps.add_gap(gap);
         self.unattributed.add_gap(gap);
         if let Gap::Connection(gap) = gap
             && let Some(connection) = self.connections.get_or_default(&gap.connection)
@@ -173,8 +203,14 @@ impl<T> Audit<T> {
         }
     }
 
+    /// Adds a note about the capture.
+    pub fn add_note(&mut self, note: &CaptureNote) {
+        self.gaps.add_note(note);
+    }
+
     /// Ends a connection.
-    pub fn close(&mut self, closed: &ClosedConnection, receiver: Receiver<'_, T>) {
+    pub fn close(&mut self, closed: &ClosedConnection) -> Vec<Reported<T>> {
+        self.gaps.add_closed(closed);
         let number = closed.number;
         self.now = self.now.max(closed.ended_at());
         let is_second_leg = self.second_legs.remove(&number).is_some();
@@ -184,31 +220,38 @@ impl<T> Audit<T> {
             self.connections.get_mut(&first).into_iter().for_each(|first| first.fail(copy));
         }
         self.unattributed.add_closed(closed, is_second_leg || self.connections.get(&number).is_some());
-        let Some(connection) = self.connections.get_mut(&number) else { return };
+        let Some(connection) = self.connections.get_mut(&number) else { return Vec::new() };
         connection.ending =
             closed.end.map(|end| Ending { time: closed.ended_at(), is_by_relay: end.by == Side::Broker });
         // A relay can still pass on what a client has sent before it hung up, so only the end of the capture settles that.
         let is_open = closed.end.is_none() && connection.is_busy();
-        if is_open || connection.awaits_copy() && self.unattributed.is_front(closed.broker) {
-            return;
+        if is_open || connection.awaits_copy() && self.is_front(closed.broker) {
+            return Vec::new();
         }
         self.connections.remove(&number).into_iter().for_each(|connection| self.end(connection));
-        self.deliver(receiver);
+        self.deliver()
     }
 
-    /// Ends the remaining connections.
-    pub fn finish(&mut self, receiver: Receiver<'_, T>) {
+    /// Ends the remaining connections, and adds the held reports that nothing has refuted.
+    pub fn finish(&mut self) -> Vec<Reported<T>> {
         self.connections.take().into_iter().for_each(|(_, connection)| self.end(connection));
-        self.deliver(receiver);
-        let side = self.unattributed.broker_side();
-        for Reported { first, second, found, doubt } in std::mem::take(&mut self.doubtful) {
-            let Some(Doubt { api, request, time }) = doubt else { continue };
-            let is_seen =
-                second.is_some() || self.unattributed.is_front(first.relay) && side.is_intact_since(time);
-            if is_seen && !self.unattributed.may_have_copy(&side, api, request) {
-                receiver(first, second, found);
-            }
+        let mut reports = self.deliver();
+        let side = self.unattributed.broker_side(&self.relays);
+        let held = std::mem::take(&mut self.held);
+        reports.extend(held.into_iter().filter(|report| self.is_certain(report, &side)));
+        reports
+    }
+
+    /// Whether the capture would have the message whose absence a report rests on.
+    fn is_certain(&self, report: &Reported<T>, side: &BrokerSide) -> bool {
+        let Reported { first, second, doubt, since, .. } = *report;
+        let has_gap = |leg| self.gaps.are_in(leg, since);
+        if has_gap(first.connection) || second.is_some_and(has_gap) {
+            return false;
         }
+        let Some(Doubt { api, request }) = doubt else { return true };
+        let is_seen = second.is_some() || self.is_front(first.relay) && side.is_intact_since(since);
+        is_seen && !self.unattributed.may_have_copy(side, api, request)
     }
 
     fn end(&mut self, connection: Exchanges<T>) {
@@ -218,21 +261,36 @@ impl<T> Audit<T> {
         connection.end(self.now, &mut self.reports);
     }
 
-    fn deliver(&mut self, receiver: Receiver<'_, T>) {
-        for report in self.reports.drain(..) {
-            if report.doubt.is_none() {
-                receiver(report.first, report.second, report.found);
-            } else if self.doubtful.len() < MAX_DOUBTFUL {
-                self.doubtful.push(report);
-            } else if self.unattributed.is_front(report.first.relay) {
-                self.unjudged += 1;
+    /// Takes the new reports whose messages are all in the capture, and holds the others.
+    #[inline]
+    fn deliver(&mut self) -> Vec<Reported<T>> {
+        let mut reports = Vec::new();
+        for report in std::mem::take(&mut self.reports) {
+            match report.found {
+                Relayed::Passed { .. } | Relayed::Twice { .. } | Relayed::Resent(_) => reports.push(report),
+                _ => self.hold(report),
             }
+        }
+        reports
+    }
+
+    fn hold(&mut self, report: Reported<T>) {
+        let Some(found) = T::held(report.found) else { return };
+        let has_room = match report.doubt {
+            Some(_) => self.doubtful < MAX_DOUBTFUL,
+            None => self.held.len() - self.doubtful < T::MAX_HELD,
+        };
+        if has_room {
+            self.doubtful += usize::from(report.doubt.is_some());
+            self.held.push(Reported { found, ..report });
+        } else if self.is_front(report.first.relay) {
+            self.unjudged += 1;
         }
     }
 
     fn add_request(&mut self, request: &Message<'_>, is_selected: bool, keep: impl FnOnce() -> T) {
+        let is_to_relay = self.is_front(request.to);
         let Some(connection) = self.connections.get_or_default(&request.connection) else { return };
-        let is_to_relay = self.unattributed.is_front(request.to);
         connection.add_request(request, is_to_relay, is_selected, keep);
         if is_to_relay {
             self.index(RequestPlace { number: request.number, connection: request.connection });
@@ -247,7 +305,7 @@ impl<T> Audit<T> {
         keep: impl FnOnce() -> T,
     ) {
         let mut may_be_from_elsewhere = false;
-        if self.unattributed.is_front(response.from) {
+        if self.is_front(response.from) {
             self.take_over_copy(RequestPlace { number: request, connection: response.connection }, response);
             may_be_from_elsewhere = self.unattributed.has_uncertain(response.heading.api_key, request);
         }
@@ -325,7 +383,13 @@ impl<T> Audit<T> {
         if let Some(before) = before.filter(|before| *before != first.connection) {
             self.mix([before, first.connection]);
         }
-        if self.unattributed.add_relay(first.relay, second.client.address) {
+        self.add_relay(first, second);
+    }
+
+    fn add_relay(&mut self, first: FirstLeg, second: FirstLeg) {
+        self.relays.sources.insert(second.client.address);
+        self.relays.brokers.insert(second.relay);
+        if self.relays.fronts.insert(first.relay) {
             let to_relay =
                 |connection: &&Exchanges<T>| connection.ends.is_some_and(|ends| ends.relay == first.relay);
             let clients = self.connections.iter().map(|(_, connection)| connection).filter(to_relay);

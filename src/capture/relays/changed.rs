@@ -1,12 +1,12 @@
 //! The open requests that a relay may pass on with changes, so that they have no twin.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use super::FirstLeg;
 use super::content::{Content, key_of};
 use super::recent::as_first_leg;
-use crate::capture::{Endpoint, Message, Time};
+use crate::capture::{Message, Time};
 
 /// The most requests that are followed, in all and on one connection.
 const MAX_OPEN: usize = 4096;
@@ -40,19 +40,9 @@ pub struct OpenRequests {
     open: BTreeMap<(u64, u64), OpenRequest>,
     /// The same numbers, by the keys of their clues.
     index: BTreeSet<(u64, (u64, u64))>,
-    /// The endpoints at which such relays are known to listen.
-    fronts: HashSet<Endpoint>,
 }
 
 impl OpenRequests {
-    pub fn add_front(&mut self, front: Endpoint) {
-        self.fronts.insert(front);
-    }
-
-    pub fn is_front(&self, endpoint: Endpoint) -> bool {
-        self.fronts.contains(&endpoint)
-    }
-
     pub fn add(&mut self, request: &Message<'_>, is_of_new_connection: bool) {
         let leg = as_first_leg(request);
         // Requests with acks=0 are never closed.

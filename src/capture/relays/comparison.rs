@@ -3,6 +3,7 @@
 use super::FirstLeg;
 use super::changed::OpenRequests;
 use super::content::Content;
+use super::outcomes::base_offsets;
 use super::recent::{Fingerprint, RecentMessages, as_first_leg};
 use super::routes::{RelayRoute, RouteKind};
 use crate::capture::Message;
@@ -88,6 +89,8 @@ struct SecondResponse {
     /// `None` if the route admits no changes.
     content: Option<Content>,
     has_error: bool,
+    /// The first offset at which it acknowledges records.
+    offset: Option<i64>,
 }
 
 impl Comparison {
@@ -169,7 +172,8 @@ impl Comparison {
         if let Some(open) = self.open.iter_mut().find(|open| open.second_request == request) {
             let content = self.route.admits_changes().then(|| Content::of(response));
             let has_error = response.summary.error.is_some();
-            open.second_response = Some(SecondResponse { fingerprint, content, has_error });
+            let offset = base_offsets(response).next();
+            open.second_response = Some(SecondResponse { fingerprint, content, has_error, offset });
             open.backend_copies = requests.copies(as_first_leg(response), open.request);
         }
     }
@@ -190,8 +194,14 @@ impl Comparison {
             inner.fingerprint.matches(Fingerprint::of(response))
                 || inner.content.is_some_and(|content| content.is_like(Content::of(response)))
         };
-        self.enclosed += u32::from(open.second_response.is_some());
-        match open.second_response {
+        // Both legs of a program that writes to two clusters come from its address. A relay passes on the offsets.
+        let is_written_twice = |inner: &SecondResponse| {
+            self.first.client.address == self.route.caller.source
+                && inner.offset.is_some_and(|offset| has_only_other_offsets(response, offset))
+        };
+        let inner = open.second_response.filter(|inner| !is_written_twice(inner));
+        self.enclosed += u32::from(inner.is_some());
+        match inner {
             Some(inner) if is_same(inner) => {
                 self.fitting += u32::from(!has_counted);
                 self.nested += 1;
@@ -297,6 +307,12 @@ impl Comparison {
     pub fn strength(&self) -> (u32, u32) {
         (self.nested, self.fitting)
     }
+}
+
+/// Whether a response acknowledges records, but none at an offset.
+fn has_only_other_offsets(response: &Message<'_>, offset: i64) -> bool {
+    let mut offsets = base_offsets(response).peekable();
+    offsets.peek().is_some() && offsets.all(|other| other != offset)
 }
 
 /// Whether a client begins with an API. All replicas then send and get the same.

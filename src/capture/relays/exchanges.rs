@@ -56,10 +56,15 @@ pub struct Ending {
 
 /// What a relay has done on some legs.
 pub struct Reported<T> {
+    /// The first leg.
     pub first: FirstLeg,
+    /// The number of the second leg, if there is one.
     pub second: Option<u64>,
+    /// What it has done.
     pub found: Relayed<T>,
-    pub doubt: Option<Doubt>,
+    pub(super) doubt: Option<Doubt>,
+    /// The time from which a gap can hide a message that refutes it. `None` if any gap can.
+    pub(super) since: Option<Time>,
 }
 
 /// The request of a report that is false if the request has a further copy.
@@ -67,7 +72,6 @@ pub struct Reported<T> {
 pub struct Doubt {
     pub api: Option<i16>,
     pub request: u64,
-    pub time: Option<Time>,
 }
 
 /// What is known about the origin of a request of a second leg.
@@ -91,8 +95,8 @@ struct Origin {
 }
 
 impl<T> Reported<T> {
-    pub fn new(first: FirstLeg, second: Option<u64>, found: Relayed<T>) -> Reported<T> {
-        Reported { first, second, found, doubt: None }
+    pub(super) fn new(first: FirstLeg, second: Option<u64>, found: Relayed<T>) -> Reported<T> {
+        Reported { first, second, found, doubt: None, since: None }
     }
 }
 
@@ -542,8 +546,9 @@ impl<T> Exchanges<T> {
     fn judge(&self, mut exchange: Exchange<T>, is_overdue: bool, reports: &mut Vec<Reported<T>>) {
         let (Some(first), true) = (self.ends, exchange.is_selected) else { return };
         let second = exchange.copy.as_ref().map(|copy| copy.connection).or(self.second);
-        let doubt = Some(Doubt { api: exchange.api, request: exchange.number, time: exchange.time });
-        let mut report = |found, doubt| reports.push(Reported { first, second, found, doubt });
+        let doubt = Some(Doubt { api: exchange.api, request: exchange.number });
+        let since = exchange.time;
+        let mut report = |found, doubt| reports.push(Reported { first, second, found, doubt, since });
         exchange.take_pair().into_iter().for_each(|found| report(found, None));
         if self.is_doubtful || exchange.is_uncertain {
             return;

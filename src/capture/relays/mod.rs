@@ -40,13 +40,28 @@ mod servers;
 mod suspect;
 mod unattributed;
 
-pub use audit::{Audit, Relayed};
+pub use audit::{Audit, KeptMessage, Relayed};
 pub(crate) use comparison::is_bootstrap;
 pub(crate) use content::{lasting_bytes, record_sets};
+pub use exchanges::Reported;
 pub use outcomes::Rejection;
 pub(crate) use pairing::Pairing;
 
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
 use super::Endpoint;
+
+/// The addresses of the relays that have shown themselves.
+#[derive(Clone, Default)]
+pub struct RelayEnds {
+    /// The endpoints at which they listen.
+    pub fronts: BTreeSet<Endpoint>,
+    /// The addresses from which they connect.
+    pub sources: BTreeSet<IpAddr>,
+    /// The endpoints that they forward to.
+    pub brokers: BTreeSet<Endpoint>,
+}
 
 /// The connection between a client and a relay.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -55,3 +55,14 @@ impl Outcomes {
         self.rejected.iter().find(|(partition, _)| is_hidden(partition)).map(|(_, rejection)| *rejection)
     }
 }
+
+/// The offsets at which a Produce response acknowledges records.
+pub fn base_offsets<'m>(response: &'m Message<'_>) -> impl Iterator<Item = i64> {
+    let tree = &*response.tree;
+    let data = tree.data(response.frame.bytes);
+    let nodes = if response.heading.api_key == Some(PRODUCE) { &tree.nodes[..] } else { &[] };
+    let offsets = nodes
+        .iter()
+        .filter(move |node| node.kind() == Kind::Int && &*tree.field_of(node).name == "BaseOffset");
+    offsets.map(move |node| node.int(data)).filter(|offset| *offset >= 0)
+}

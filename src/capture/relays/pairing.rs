@@ -261,7 +261,7 @@ impl Pairing {
             is_from_relay: self.routes.is_relay(caller),
         };
         let is_new = connection.exchanges < NEW;
-        if is_new || connection.may_be_changed || self.open.is_front(request.to) {
+        if is_new || connection.may_be_changed || self.routes.may_change_at(request.to) {
             connection.last_followed = request.number;
             self.open.add(request, is_new);
         }
@@ -591,9 +591,6 @@ impl Pairing {
         }
         let Some(connection) = self.connections.get_mut(&number) else { return false };
         self.routes.add_pair(&pair, !connection.has_counted);
-        if pair.route.admits_changes() {
-            self.open.add_front(pair.route.front);
-        }
         if connection.has_counted && !std::mem::replace(&mut connection.is_undecided, true) {
             self.routes.add_undecided(pair.route.caller);
         }

@@ -92,10 +92,19 @@ pub struct Routes {
     /// The routes on which connections are being compared.
     compared: Table<RelayRoute, Support>,
     callers: Table<Caller, Calls>,
-    /// The number of connections to each endpoint that have no second leg.
-    unpaired: Table<Endpoint, u64>,
+    /// The endpoints that connections lead to, any of which can be a relay's.
+    endpoints: Table<Endpoint, Reached>,
     /// The client addresses that are probably those of relays.
     sources: Table<IpAddr, ()>,
+}
+
+/// The connections to an endpoint.
+#[derive(Default)]
+struct Reached {
+    /// The number of those that have no second leg.
+    unpaired: u32,
+    /// Whether one has a second leg on a route that admits changes.
+    admits_changes: bool,
 }
 
 #[derive(Default)]
@@ -138,7 +147,7 @@ impl Routes {
             paired: budget.table(NO_ROOM),
             compared: budget.table(NO_ROOM),
             callers: budget.table(NO_ROOM),
-            unpaired: budget.table(NO_ROOM),
+            endpoints: budget.table(NO_ROOM),
             sources: budget.table(NO_ROOM),
         }
     }
@@ -152,8 +161,8 @@ impl Routes {
 
     /// Notes that a connection to an endpoint has no second leg, or no longer has one.
     pub fn add_unpaired(&mut self, front: Endpoint) {
-        if let Some(count) = self.unpaired.get_or_default(&front) {
-            *count += 1;
+        if let Some(reached) = self.endpoints.get_or_default(&front) {
+            reached.unpaired = reached.unpaired.saturating_add(1);
         }
     }
 
@@ -164,8 +173,9 @@ impl Routes {
         if let Some(count) = self.paired.get_or_default(&route) {
             *count += 1;
         }
-        if let Some(count) = self.unpaired.get_mut(&route.front) {
-            *count = count.saturating_sub(1);
+        if let Some(reached) = self.endpoints.get_mut(&route.front) {
+            reached.unpaired = reached.unpaired.saturating_sub(1);
+            reached.admits_changes |= route.admits_changes();
         }
         let Some(calls) = self.callers.get_mut(&route.caller) else { return };
         calls.has_pair = true;
@@ -315,7 +325,11 @@ impl Routes {
         let fronts: HashSet<_> = routes().map(|route| route.front).collect();
         let sources: HashSet<_> = routes().map(|route| route.caller.source).collect();
         let backends: HashSet<_> = routes().map(|route| route.caller.backend).collect();
-        let first_legs = fronts.iter().filter_map(|front| self.unpaired.get(front)).sum::<u64>();
+        let first_legs = fronts
+            .iter()
+            .filter_map(|front| self.endpoints.get(front))
+            .map(|to| u64::from(to.unpaired))
+            .sum::<u64>();
         let of_relays = self
             .callers
             .iter()
@@ -340,7 +354,13 @@ impl Routes {
 
     /// Whether some connection to an endpoint has no second leg.
     pub fn has_unpaired(&self, front: Endpoint) -> bool {
-        self.unpaired.get(&front).is_some_and(|count| *count > 0)
+        self.endpoints.get(&front).is_some_and(|reached| reached.unpaired > 0)
+    }
+
+    /// Whether a relay that can change messages is known to listen at an endpoint.
+    #[inline]
+    pub fn may_change_at(&self, front: Endpoint) -> bool {
+        !self.paired.is_empty() && self.endpoints.get(&front).is_some_and(|reached| reached.admits_changes)
     }
 
     /// The beginning of a note, which names the relays.

@@ -1,12 +1,12 @@
 //! The traffic on a relay's side of the brokers that has no known origin. Any of it can be the copy of a request that
 //! seems to have none.
 
-use std::collections::{HashMap, HashSet};
-use std::net::IpAddr;
+use std::collections::HashMap;
 
+use super::RelayEnds;
 use super::exchanges::PATIENCE;
 use super::routes::Caller;
-use crate::capture::{ClosedConnection, Endpoint, Gap, GapKind, Side, Time};
+use crate::capture::{ClosedConnection, Gap, GapKind, Side, Time};
 use crate::support::budget::{Budget, Table};
 
 /// The requests of connections, in brief.
@@ -43,10 +43,7 @@ struct CallerTraffic {
 }
 
 pub struct Unattributed {
-    /// The endpoints at which relays listen, and the addresses from which they connect.
-    fronts: HashSet<Endpoint>,
-    sources: HashSet<IpAddr>,
-    /// Those of all connections, since a relay can show itself late.
+    /// The traffic of all connections, since a relay can show itself late.
     callers: Table<Caller, CallerTraffic>,
     /// By API, the number of the latest request of a second leg whose origin is uncertain, and of one without an origin.
     uncertain: HashMap<Option<i16>, u64>,
@@ -65,24 +62,12 @@ pub struct BrokerSide {
 impl Unattributed {
     pub fn new(budget: &Budget) -> Unattributed {
         Unattributed {
-            fronts: HashSet::new(),
-            sources: HashSet::new(),
             // Most captures have no relay, so their results do not depend on this memory.
             callers: Budget::new(budget.bytes() / 16).table("the connections of a relay"),
             uncertain: HashMap::new(),
             added: HashMap::new(),
             is_blind: false,
         }
-    }
-
-    /// Notes the addresses of a relay. Returns whether the endpoint is new.
-    pub fn add_relay(&mut self, front: Endpoint, source: IpAddr) -> bool {
-        self.sources.insert(source);
-        self.fronts.insert(front)
-    }
-
-    pub fn is_front(&self, endpoint: Endpoint) -> bool {
-        self.fronts.contains(&endpoint)
     }
 
     pub fn add_uncertain(&mut self, api: Option<i16>, number: u64) {
@@ -136,14 +121,14 @@ impl Unattributed {
     }
 
     /// Sums up the connections, once all have been added.
-    pub fn broker_side(&self) -> BrokerSide {
+    pub fn broker_side(&self, relays: &RelayEnds) -> BrokerSide {
         let mut all =
             BrokerSide { requests: RequestTrace::default(), is_unreadable: self.is_blind, lost_at: None };
         for (caller, traffic) in self.callers.iter() {
             // A sidecar connects over loopback to the endpoint at which it takes the clients of other hosts.
             let is_to_sidecar_backend = caller.source.is_loopback() && !caller.backend.address.is_loopback();
-            if self.sources.contains(&caller.source)
-                && (!self.is_front(caller.backend) || is_to_sidecar_backend)
+            if relays.sources.contains(&caller.source)
+                && (!relays.fronts.contains(&caller.backend) || is_to_sidecar_backend)
             {
                 all.requests.apis |= traffic.requests.apis;
                 all.requests.latest = all.requests.latest.max(traffic.requests.latest);

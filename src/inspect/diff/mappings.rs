@@ -1,9 +1,12 @@
 //! How a relay maps names and addresses. A change is routine if one mapping explains all of its occurrences, so nothing
 //! is judged before the end of the capture, and the order of the messages does not matter.
+//!
+//! Listeners that advertise each other share one mapping. A relay can have several, such as one for each tenant.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::net::IpAddr;
+use std::net::SocketAddr;
 
+use crate::protocol::api_keys::DESCRIBE_QUORUM;
 use crate::support::budget::{Account, Budget, Share};
 
 /// The number of messages that are remembered for each use.
@@ -29,8 +32,8 @@ pub enum MappedKind {
 /// A value as the broker has it and as the client does. The two can be equal.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Mapped {
-    /// The address at which the relay listens. Each relay has its own mapping.
-    pub relay: IpAddr,
+    /// The endpoint at which the relay listens.
+    pub listener: SocketAddr,
     /// What it is.
     pub kind: MappedKind,
     /// The text on the broker's leg.
@@ -57,14 +60,15 @@ pub struct Uses {
     pub examples: Vec<u64>,
 }
 
-/// A value with its uses.
-#[derive(Clone, Copy)]
+/// A value with its uses at all listeners of a mapping.
+#[derive(Clone)]
 pub struct Occurrence<'m> {
-    /// The value.
+    /// The value, at the first listener that has it.
     pub value: &'m Mapped,
     /// The messages that have it.
-    pub uses: &'m BTreeMap<MessageType, Uses>,
-    id: usize,
+    pub uses: BTreeMap<MessageType, Uses>,
+    /// Its id at each listener.
+    ids: Vec<usize>,
 }
 
 /// Why a value is not routine.
@@ -76,6 +80,8 @@ pub enum Conflict<'m> {
     LacksPrefix(&'m str),
     /// This name of clients becomes the same.
     SameAs(&'m str),
+    /// It is an address that is passed on, while this one of another broker is rewritten.
+    PassedOn(&'m Mapped),
     /// It is not mapped back.
     NotRestored,
 }
@@ -145,35 +151,29 @@ impl Mappings {
         Some(self.uses.len() - 1)
     }
 
-    /// Whether the broker behind a relay has had a text as a value of some kind.
-    pub fn has_at_broker(&self, relay: IpAddr, kind: MappedKind, text: &str) -> bool {
-        let first = Mapped { relay, kind, at_broker: text.to_owned(), at_client: String::new() };
+    /// Whether the broker behind a listener has had a text as a value of some kind.
+    pub fn has_at_broker(&self, listener: SocketAddr, kind: MappedKind, text: &str) -> bool {
+        let first = Mapped { listener, kind, at_broker: text.to_owned(), at_client: String::new() };
         let next = self.ids.range(first..).next();
-        next.is_some_and(|(value, _)| (value.relay, value.kind, &*value.at_broker) == (relay, kind, text))
+        next.is_some_and(|(value, _)| {
+            (value.listener, value.kind, &*value.at_broker) == (listener, kind, text)
+        })
     }
 
     pub fn verdict(&self) -> Verdict<'_> {
-        let all = Vec::from_iter(self.ids.iter().map(|(value, &id)| Occurrence {
-            value,
-            uses: &self.uses[id],
-            id,
-        }));
+        let listeners = BTreeSet::from_iter(self.ids.keys().map(|value| value.listener));
         let mut verdict = Verdict::default();
-        for of_kind in all.chunk_by(|a, b| (a.value.relay, a.value.kind) == (b.value.relay, b.value.kind)) {
-            match of_kind[0].value.kind {
-                MappedKind::CorrelationId => verdict.exceptions.push((of_kind[0], Conflict::NotRestored)),
-                // All brokers can have one address.
-                MappedKind::Address => {
-                    let usual = verdict.usual_ways(of_kind.to_vec(), |value| &value.at_broker);
-                    verdict.routine.extend(usual);
-                }
-                MappedKind::Topic | MappedKind::Group | MappedKind::TransactionalId => {
-                    verdict.add_names(of_kind)
-                }
+        for ((_, kind), values) in self.occurrences(&listeners) {
+            let all = Vec::from_iter(values.values());
+            match kind {
+                MappedKind::CorrelationId => verdict.exceptions.push((all[0].clone(), Conflict::NotRestored)),
+                MappedKind::Address => verdict.add_addresses(all, &listeners),
+                MappedKind::Topic | MappedKind::Group | MappedKind::TransactionalId => verdict.add_names(all),
             }
         }
         verdict.routine.retain(|occurrence| occurrence.value.is_changed());
-        let exceptions = BTreeSet::from_iter(verdict.exceptions.iter().map(|(occurrence, _)| occurrence.id));
+        let exceptions =
+            BTreeSet::from_iter(verdict.exceptions.iter().flat_map(|(occurrence, _)| occurrence.ids.clone()));
         for ((ids, class), count) in &self.pairs {
             if ids.iter().any(|id| exceptions.contains(id)) {
                 match class {
@@ -184,52 +184,133 @@ impl Mappings {
         }
         verdict
     }
+
+    /// The values by their mapping and their kind.
+    fn occurrences(
+        &self,
+        listeners: &BTreeSet<SocketAddr>,
+    ) -> BTreeMap<(SocketAddr, MappedKind), ByTexts<'_>> {
+        let circles = Circles::of(self.ids.keys(), listeners);
+        let mut all: BTreeMap<_, ByTexts<'_>> = BTreeMap::new();
+        for (value, &id) in &self.ids {
+            let values = all.entry((circles.first_of(value.listener), value.kind)).or_default();
+            let new = || Occurrence { value, uses: BTreeMap::new(), ids: Vec::new() };
+            let occurrence = values.entry([&*value.at_broker, &*value.at_client]).or_insert_with(new);
+            occurrence.ids.push(id);
+            for (message, uses) in &self.uses[id] {
+                let sum = occurrence.uses.entry(*message).or_default();
+                sum.count += uses.count;
+                sum.examples.extend(&uses.examples);
+                sum.examples.sort_unstable();
+                sum.examples.truncate(EXAMPLES);
+            }
+        }
+        all
+    }
+}
+
+/// Values by their texts at the broker and at the client.
+type ByTexts<'m> = BTreeMap<[&'m str; 2], Occurrence<'m>>;
+
+/// The listeners that advertise each other. Each leads to an earlier one of its circle, unless it is the first.
+struct Circles(BTreeMap<SocketAddr, SocketAddr>);
+
+impl Circles {
+    fn of<'m>(values: impl Iterator<Item = &'m Mapped>, listeners: &BTreeSet<SocketAddr>) -> Circles {
+        let mut circles = Circles(BTreeMap::new());
+        let mut advertisers = HashMap::new();
+        for address in values.filter(|value| value.kind == MappedKind::Address) {
+            if let Some(advertised) = address.advertised().filter(|at| listeners.contains(at)) {
+                circles.join(address.listener, advertised);
+            }
+            // All tenants can leak the same address of a broker.
+            if address.is_changed() {
+                let other = *advertisers.entry(&address.at_client).or_insert(address.listener);
+                circles.join(address.listener, other);
+            }
+        }
+        circles
+    }
+
+    fn join(&mut self, a: SocketAddr, b: SocketAddr) {
+        let [a, b] = [a, b].map(|listener| self.first_of(listener));
+        if a != b {
+            self.0.insert(a.max(b), a.min(b));
+        }
+    }
+
+    fn first_of(&self, mut listener: SocketAddr) -> SocketAddr {
+        while let Some(earlier) = self.0.get(&listener) {
+            listener = *earlier;
+        }
+        listener
+    }
 }
 
 impl<'m> Verdict<'m> {
-    fn add_names(&mut self, names: &[Occurrence<'m>]) {
-        if let Some(prefix) = common_prefix(names) {
-            for &name in names {
+    /// Several brokers can have one address.
+    fn add_addresses(&mut self, addresses: Vec<&Occurrence<'m>>, listeners: &BTreeSet<SocketAddr>) {
+        let usual = self.usual_ways(addresses, |value| &value.at_broker);
+        let rewritten = Vec::from_iter(usual.iter().map(|one| one.value).filter(|value| value.is_changed()));
+        for address in usual {
+            let value = address.value;
+            let leads_to_relay = value.is_changed()
+                || value.advertised().is_some_and(|at| listeners.contains(&at))
+                || rewritten.iter().any(|other| other.at_client == value.at_client);
+            // No client connects to the controllers of the quorum.
+            let is_of_broker = address.uses.keys().any(|message| message.api != Some(DESCRIBE_QUORUM));
+            match rewritten.first() {
+                Some(other) if is_of_broker && !leads_to_relay => {
+                    self.exceptions.push((address.clone(), Conflict::PassedOn(other)));
+                }
+                _ => self.routine.push(address.clone()),
+            }
+        }
+    }
+
+    fn add_names(&mut self, names: Vec<&Occurrence<'m>>) {
+        if let Some(prefix) = common_prefix(&names) {
+            for name in names {
                 if name.value.prefix() == Some(prefix) {
-                    self.routine.push(name);
+                    self.routine.push(name.clone());
                 } else {
-                    self.exceptions.push((name, Conflict::LacksPrefix(prefix)));
+                    self.exceptions.push((name.clone(), Conflict::LacksPrefix(prefix)));
                 }
             }
             return;
         }
-        let mut usual = self.usual_ways(names.to_vec(), |value| &value.at_client);
-        usual.sort_by_key(|name| name.value);
+        let mut usual = self.usual_ways(names, |value| &value.at_client);
+        usual.sort_by_key(|name| (&name.value.at_broker, &name.value.at_client));
         for merged in usual.chunk_by(|a, b| a.value.at_broker == b.value.at_broker) {
             // A name that no client has asked for is one that the relay has failed to map back.
             let asked = Vec::from_iter(merged.iter().filter(|name| name.is_in_request()));
             for &name in merged {
-                let other = merged.iter().find(|other| other.id != name.id);
+                let other = merged.iter().find(|other| other.ids != name.ids);
                 match (&asked[..], other) {
-                    ([only], _) if only.id != name.id => {
-                        self.exceptions.push((name, Conflict::MappedElsewhere(only.value)));
+                    ([only], _) if only.ids != name.ids => {
+                        self.exceptions.push((name.clone(), Conflict::MappedElsewhere(only.value)));
                     }
                     ([] | [_, _, ..], Some(other)) if name.value.is_changed() => {
-                        self.exceptions.push((name, Conflict::SameAs(&other.value.at_client)));
+                        self.exceptions.push((name.clone(), Conflict::SameAs(&other.value.at_client)));
                     }
-                    _ => self.routine.push(name),
+                    _ => self.routine.push(name.clone()),
                 }
             }
         }
     }
 
     /// Returns the usual way in which each text is mapped, and adds its other ways as exceptions.
-    fn usual_ways(
+    fn usual_ways<'o>(
         &mut self,
-        mut all: Vec<Occurrence<'m>>,
+        mut all: Vec<&'o Occurrence<'m>>,
         text: fn(&Mapped) -> &String,
-    ) -> Vec<Occurrence<'m>> {
+    ) -> Vec<&'o Occurrence<'m>> {
         all.sort_by_key(|occurrence| (text(occurrence.value), occurrence.weight()));
         let mut usual = Vec::new();
         for ways in all.chunk_by(|a, b| text(a.value) == text(b.value)) {
             let Some((&best, others)) = ways.split_last() else { continue };
             self.exceptions
-                .extend(others.iter().map(|&other| (other, Conflict::MappedElsewhere(best.value))));
+                .extend(others.iter().map(|&other| (other.clone(), Conflict::MappedElsewhere(best.value))));
             usual.push(best);
         }
         usual
@@ -237,7 +318,7 @@ impl<'m> Verdict<'m> {
 }
 
 /// The prefix that most names get, if at least two do.
-fn common_prefix<'m>(names: &[Occurrence<'m>]) -> Option<&'m str> {
+fn common_prefix<'m>(names: &[&Occurrence<'m>]) -> Option<&'m str> {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     for prefix in names.iter().filter_map(|name| name.value.prefix()) {
         *counts.entry(prefix).or_default() += 1;
@@ -255,6 +336,18 @@ impl Mapped {
     /// What the broker's text has before the client's, if that is the only change.
     pub fn prefix(&self) -> Option<&str> {
         self.at_broker.strip_suffix(&*self.at_client).filter(|prefix| !prefix.is_empty())
+    }
+
+    /// The endpoint to which an address leads the client. A host name that the relay has put in is taken for its own.
+    fn advertised(&self) -> Option<SocketAddr> {
+        if let Ok(endpoint) = self.at_client.parse() {
+            return Some(endpoint);
+        }
+        if !self.is_changed() {
+            return None;
+        }
+        let (_, port) = self.at_client.rsplit_once(':')?;
+        Some(SocketAddr::new(self.listener.ip(), port.parse().ok()?))
     }
 }
 

@@ -1,7 +1,7 @@
 //! The changes that relays make routinely, as part of their job.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::net::IpAddr;
+use std::net::SocketAddr;
 
 use super::content::{Plain, plain};
 use super::mappings::{Mapped, MappedKind, Mappings, MessageType, PairClass, Verdict};
@@ -28,8 +28,8 @@ pub struct Routine {
 /// The way of a message through a relay.
 #[derive(Clone, Copy)]
 pub struct Passage {
-    /// The address at which the relay listens.
-    pub relay: IpAddr,
+    /// The endpoint at which the relay listens.
+    pub listener: SocketAddr,
     /// The number of the message that it received.
     pub number: u64,
     /// Whether it is a response that has lost the correlation id of its request on the way.
@@ -50,7 +50,7 @@ impl Routine {
 
     /// Adds a well-formed message whose body a relay has passed on unchanged. Its records need not be decoded.
     pub fn add_unchanged(&mut self, passage: Passage, message: Side<'_>) {
-        let values = self.unchanged_values(passage.relay, message, &HashMap::new());
+        let values = self.unchanged_values(passage.listener, message, &HashMap::new());
         self.add_values(passage, message, values, Some(PairClass::Equal));
     }
 
@@ -63,10 +63,13 @@ impl Routine {
             Change::Order(..) | Change::OnlyB(_) => None,
         });
         let is_sound = a.tree.is_sound() && b.tree.is_sound();
-        let mut values =
-            if is_sound { self.unchanged_values(passage.relay, a, &changed.collect()) } else { Vec::new() };
+        let mut values = if is_sound {
+            self.unchanged_values(passage.listener, a, &changed.collect())
+        } else {
+            Vec::new()
+        };
         comparison.differences.retain(|difference| {
-            let value = self.changed_value(passage.relay, difference.change, [a, b]);
+            let value = self.changed_value(passage.listener, difference.change, [a, b]);
             let is_routine = value.is_some() || self.add_setting(difference.change, [a, b]);
             values.extend(value);
             !is_routine
@@ -94,8 +97,8 @@ impl Routine {
         class: Option<PairClass>,
     ) {
         if passage.has_wrong_id {
-            let (relay, kind) = (passage.relay, MappedKind::CorrelationId);
-            values.push(Mapped { relay, kind, at_broker: String::new(), at_client: String::new() });
+            let (listener, kind) = (passage.listener, MappedKind::CorrelationId);
+            values.push(Mapped { listener, kind, at_broker: String::new(), at_client: String::new() });
         }
         let message = MessageType { api: message.heading.api_key, is_response: is_response(message) };
         self.mappings.add(values, message, passage.number, class);
@@ -104,7 +107,7 @@ impl Routine {
     /// The names and addresses of a message outside the `changed` nodes, which map to the ends of their subtrees.
     fn unchanged_values(
         &self,
-        relay: IpAddr,
+        listener: SocketAddr,
         message: Side<'_>,
         changed: &HashMap<usize, usize>,
     ) -> Vec<Mapped> {
@@ -119,10 +122,10 @@ impl Routine {
                 (None, Kind::String) => {
                     let has_other_port =
                         || port_beside(message, index).is_some_and(|port| changed.contains_key(&port));
-                    if let Some((kind, text)) = self.value(relay, message, index)
+                    if let Some((kind, text)) = self.value(listener, message, index)
                         && !(kind == MappedKind::Address && has_other_port())
                     {
-                        values.push(Mapped { relay, kind, at_broker: text.clone(), at_client: text });
+                        values.push(Mapped { listener, kind, at_broker: text.clone(), at_client: text });
                     }
                     index + 1
                 }
@@ -134,16 +137,16 @@ impl Routine {
     }
 
     /// The name or the address that a change is about.
-    fn changed_value(&self, relay: IpAddr, change: Change, [a, b]: [Side<'_>; 2]) -> Option<Mapped> {
+    fn changed_value(&self, listener: SocketAddr, change: Change, [a, b]: [Side<'_>; 2]) -> Option<Mapped> {
         let Change::Value(x, y) = change else { return None };
-        let (kind, in_a) = self.value(relay, a, x)?;
+        let (kind, in_a) = self.value(listener, a, x)?;
         let in_b = if kind == MappedKind::Address { address(b, y)? } else { text(b, y)? };
         let (at_broker, at_client) = if is_response(a) { (in_a, in_b) } else { (in_b, in_a) };
-        Some(Mapped { relay, kind, at_broker, at_client })
+        Some(Mapped { listener, kind, at_broker, at_client })
     }
 
     /// The name in a node of a message that a relay has received, or the address that the node is a part of.
-    fn value(&self, relay: IpAddr, message: Side<'_>, index: usize) -> Option<(MappedKind, String)> {
+    fn value(&self, listener: SocketAddr, message: Side<'_>, index: usize) -> Option<(MappedKind, String)> {
         let node = &message.tree.nodes[index];
         let field = message.tree.field_of(node);
         let is_key =
@@ -158,7 +161,7 @@ impl Routine {
             _ if message.heading.api_key == Some(FIND_COORDINATOR) && is_key() => {
                 // Only the request for a coordinator says which kind its key is of.
                 let is_transactional = if is_response(message) {
-                    self.mappings.has_at_broker(relay, MappedKind::TransactionalId, &text(message, index)?)
+                    self.mappings.has_at_broker(listener, MappedKind::TransactionalId, &text(message, index)?)
                 } else {
                     message.tree.children(0).find_map(|part| number(message, part, "KeyType")) == Some(1)
                 };

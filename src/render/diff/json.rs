@@ -45,6 +45,27 @@ struct Json<'j> {
     /// The ways in which the encodings differ; omitted if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     encodings: Vec<JsonEncoding<'j>>,
+    /// The exception to a relay's mapping, on a line without messages; otherwise omitted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    exception: Option<Exception<'j>>,
+}
+
+/// A value that does not follow a relay's mapping.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Exception<'j> {
+    /// `topic`, `group`, `transactional id`, `address` or `correlation id`.
+    pub kind: &'static str,
+    /// An endpoint of the relay that has it.
+    pub listener: String,
+    /// The text on the client's leg.
+    pub at_client: &'j str,
+    /// The text on the broker's leg.
+    pub at_broker: &'j str,
+    /// The number of messages that have it.
+    pub count: usize,
+    /// The numbers of some of them, as the relay received them.
+    pub messages: Vec<u64>,
 }
 
 /// A value that follows from a difference.
@@ -160,6 +181,7 @@ pub fn write_diff(
         consequences: consequences.collect(),
         equal_records: comparison.equal_records.iter().map(|equal| equal.path.as_str()).collect(),
         encodings: comparison.encodings.iter().map(encoding).collect(),
+        exception: None,
     };
     write_line(out, &json)
 }
@@ -186,6 +208,15 @@ pub fn write_moved(out: &mut dyn Write, a: Side<'_>, b: Side<'_>, notes: &[Strin
         out,
         &Json { a: Some(message(a)), b: Some(message(b)), notes, changed: 1, differences, ..Json::default() },
     )
+}
+
+/// Writes an exception to a relay's mapping, with the keys of a comparison.
+pub(super) fn write_exception(
+    out: &mut dyn Write,
+    exception: Exception<'_>,
+    notes: &[String],
+) -> io::Result<()> {
+    write_line(out, &Json { notes, exception: Some(exception), ..Json::default() })
 }
 
 fn write_line(out: &mut dyn Write, json: &Json<'_>) -> io::Result<()> {

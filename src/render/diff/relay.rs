@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 
 use super::conversation::{Report, Totals};
+use super::json::{self, Exception};
 use super::lines::Lines;
-use crate::capture::{Endpoint, duration};
+use crate::capture::{Endpoint, RelayEnds, duration};
 use crate::inspect::diff::{
     Comparison, Conflict, Mapped, MappedKind, MessageType, Occurrence, Routine, Verdict,
 };
@@ -18,6 +19,8 @@ use crate::support::escape;
 
 /// The number of endpoints, fields or kinds of messages that a line names.
 const NAMED: usize = 3;
+/// The number of prefixes that a line names.
+const NAMED_PREFIXES: usize = 8;
 /// The number of lines for the changes that are not routine.
 const CHANGE_LINES: usize = 4;
 /// The number of exceptions that are described in detail.
@@ -25,10 +28,8 @@ const DETAILED_EXCEPTIONS: usize = 50;
 
 /// What a relay has done.
 pub struct RelaySummary {
-    /// The endpoints at which it listens.
-    pub fronts: BTreeSet<Endpoint>,
-    /// Those that it forwards to.
-    pub brokers: BTreeSet<Endpoint>,
+    /// Its addresses.
+    pub ends: RelayEnds,
     /// The number of its clients' connections.
     pub connections: usize,
     /// The number of messages on those.
@@ -94,8 +95,7 @@ impl RelaySummary {
     /// Begins without messages.
     pub fn new(budget: &Budget) -> RelaySummary {
         RelaySummary {
-            fronts: BTreeSet::new(),
-            brokers: BTreeSet::new(),
+            ends: RelayEnds::default(),
             connections: 0,
             messages: 0,
             counts: MessageCounts::default(),
@@ -114,13 +114,21 @@ impl RelaySummary {
         totals.exceptions = verdict.equal_pairs.min(totals.pairs - totals.differing) + routine_pairs;
         totals.routine -= routine_pairs;
         totals.differing -= routine_pairs;
-        for (Occurrence { value, uses, .. }, conflict) in verdict.exceptions.iter().take(DETAILED_EXCEPTIONS)
-        {
-            let kinds = some_of(uses.keys().map(|message| message_kind(*message, catalogue)));
-            let count = uses.values().map(|uses| uses.count as usize).sum();
-            let examples = Vec::from_iter(uses.values().flat_map(|uses| uses.examples.iter().copied()));
-            report.add_counted_remark(format!("{}: {kinds}", exception(value, *conflict)), count, &examples);
+        for (occurrence, conflict) in verdict.exceptions.iter().take(DETAILED_EXCEPTIONS) {
+            let (words, found) = described(occurrence, *conflict, catalogue);
+            report.add_counted_remark(words, found.count, &found.messages);
         }
+    }
+
+    /// Writes a line of JSON for each exception to the relay's mappings.
+    ///
+    /// # Errors
+    /// If `out` cannot be written to.
+    pub fn write_exceptions(&self, out: &mut dyn Write, catalogue: &Catalogue) -> io::Result<()> {
+        self.routine.verdict().exceptions.iter().try_for_each(|(occurrence, conflict)| {
+            let (words, found) = described(occurrence, *conflict, catalogue);
+            json::write_exception(out, found, &[words])
+        })
     }
 
     /// Adds a pair with differences that are not routine.
@@ -217,8 +225,8 @@ impl RelaySummary {
 
     fn headline(&self) -> [String; 2] {
         let [fronts, brokers] =
-            [&self.fronts, &self.brokers].map(|all| some_of(all.iter().map(Endpoint::to_string)));
-        let noun = if self.brokers.len() == 1 { "broker" } else { "brokers" };
+            [&self.ends.fronts, &self.ends.brokers].map(|all| some_of(all.iter().map(Endpoint::to_string)));
+        let noun = if self.ends.brokers.len() == 1 { "broker" } else { "brokers" };
         let connections = counted(self.connections as u64, "connection");
         let messages = counted(self.messages, "message");
         let all = self.counts.total();
@@ -282,6 +290,27 @@ fn exceptions(verdict: &Verdict<'_>, catalogue: &Catalogue) -> String {
     format!("{} ({place})", parts.join("; "))
 }
 
+/// An exception in words, and its facts.
+fn described<'m>(
+    occurrence: &Occurrence<'m>,
+    conflict: Conflict<'_>,
+    catalogue: &Catalogue,
+) -> (String, Exception<'m>) {
+    let (value, uses) = (occurrence.value, &occurrence.uses);
+    let kinds = some_of(uses.keys().map(|message| message_kind(*message, catalogue)));
+    let mut messages = Vec::from_iter(uses.values().flat_map(|uses| uses.examples.iter().copied()));
+    messages.sort_unstable();
+    let found = Exception {
+        kind: noun(value.kind),
+        listener: value.listener.to_string(),
+        at_client: &value.at_client,
+        at_broker: &value.at_broker,
+        count: uses.values().map(|uses| uses.count as usize).sum(),
+        messages,
+    };
+    (format!("{}: {kinds}", exception(value, conflict)), found)
+}
+
 /// `topic payments is unchanged, but the usual prefix is acme-`.
 fn exception(value: &Mapped, conflict: Conflict<'_>) -> String {
     let what =
@@ -291,6 +320,7 @@ fn exception(value: &Mapped, conflict: Conflict<'_>) -> String {
         Conflict::MappedElsewhere(usual) if usual.is_changed() => format!("but elsewhere {}", arrow(usual)),
         Conflict::MappedElsewhere(_) => "but elsewhere it is unchanged".to_owned(),
         Conflict::LacksPrefix(prefix) => format!("but the usual prefix is {}", plain(prefix)),
+        Conflict::PassedOn(other) => format!("so clients bypass the relay, which rewrites {}", arrow(other)),
         Conflict::SameAs(other) => format!("but {} leads there too", plain(other)),
     };
     format!("{} {what}, {why}", noun(value.kind))
@@ -329,14 +359,22 @@ fn versions(routine: &Routine, catalogue: &Catalogue) -> String {
     Vec::from_iter(parts.map(|(lead, items)| format!("{lead}{}", items.join(", ")))).join("; ")
 }
 
-/// `orders -> acme-orders, and 2 more with this prefix`. `names` has the prefix of each change.
+/// `orders -> acme-orders, and 2 more with this prefix`, for each prefix. `names` has the prefix of each change.
 fn renamed(names: &BTreeMap<String, Option<&str>>) -> String {
-    match names.first_key_value() {
-        Some((first, prefix @ Some(_))) if names.len() > 1 && names.values().all(|other| other == prefix) => {
-            format!("{first}, and {} more with this prefix", names.len() - 1)
-        }
-        _ => some_of(names.keys().cloned()),
+    let mut by_prefix: BTreeMap<Option<&str>, Vec<String>> = BTreeMap::new();
+    for (name, prefix) in names {
+        by_prefix.entry(*prefix).or_default().push(name.clone());
     }
+    let part = |(prefix, names): (&Option<&str>, &Vec<String>)| match (prefix, names.len()) {
+        (Some(_), count @ 2..) => format!("{}, and {} more with this prefix", names[0], count - 1),
+        _ => some_of(names.iter().cloned()),
+    };
+    let mut parts = Vec::from_iter(by_prefix.iter().take(NAMED_PREFIXES).map(part));
+    if by_prefix.len() > NAMED_PREFIXES {
+        let others: usize = by_prefix.values().skip(NAMED_PREFIXES).map(Vec::len).sum();
+        parts.push(format!("{others} more"));
+    }
+    parts.join("; ")
 }
 
 /// A change in the direction in which it matters: an address goes to the client, and a name to the broker.

@@ -1,7 +1,8 @@
 //! What `diff` and `check` say about a small relay, with and without bugs.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
+use super::routine::{PRODUCE, write_of};
 use super::{CHAINED, Ends, FIRST, Script};
 use crate::common::conversation::{file_of, produce, produced};
 use crate::common::folded;
@@ -164,6 +165,60 @@ fn only_whole_legs_show_that_a_request_was_dropped() {
     assert!(status == 1 && text.contains("some relayed connections have capture gaps"), "{text}");
     assert!(!text.contains("- dropped") && !text.contains("- answered"), "{text}");
     assert_eq!(warnings(&script), [""; 0]);
+}
+
+#[test]
+fn diff_and_check_agree_on_a_write_whose_copy_can_be_in_a_gap() {
+    for (is_passed_on, has_early_gap) in [(true, false), (true, true), (false, false), (false, true)] {
+        let mut script = relay([FIRST, CHAINED], 0, &[]);
+        let last = TcpSegment::v4(&produce(WRITES + 1, 0, &["last"]));
+        script.packet(FIRST, true, last.clone());
+        if is_passed_on {
+            script.packet(CHAINED, true, last);
+            script.packets.pop();
+        }
+        script.milliseconds += 2000;
+        for ends in [FIRST, CHAINED] {
+            script.packet(ends, true, TcpSegment { fin: true, ..TcpSegment::v4(b"") });
+            script.close(ends);
+        }
+        if has_early_gap {
+            // The sixth exchange of the second leg.
+            script.packets.drain(27..29);
+        }
+        let [text, report] = ["diff", "check"].map(|command| script.output(&[command]));
+        assert_eq!(text.contains("drops 1 Produce request"), !is_passed_on, "{text}");
+        assert_eq!(report.contains("(relay-drop)"), !is_passed_on, "{report}");
+    }
+}
+
+#[test]
+fn a_program_that_writes_each_record_to_two_clusters_is_no_relay() {
+    for (legs, other_client, shift, is_relay) in [
+        (ON_LOOPBACK, "shop", 0, true),
+        (ON_LOOPBACK, "till", 0, true),
+        (ON_LOOPBACK, "shop", 800, false),
+        (ON_LOOPBACK, "till", 800, false),
+        // The client is on another host, so it is the relay that changes the offsets.
+        ([FIRST, CHAINED], "till", 800, true),
+    ] {
+        let [outer, inner] = legs;
+        let mut script = Script::connected(&legs);
+        for id in 1..=WRITES {
+            let request = write_of("orders", &format!("order {id}"));
+            let stored = |offset: i32| json!({"responses": [{"name": "orders", "partitionResponses": [{"baseOffset": offset}]}]});
+            script.say(outer, Some("shop"), PRODUCE, id, &request);
+            script.say(inner, Some(other_client), PRODUCE, id, &request);
+            script.say(inner, None, PRODUCE, id, &stored(id));
+            script.say(outer, None, PRODUCE, id, &stored(id + shift));
+        }
+        let text = script.output(&["stats"]);
+        assert_eq!(text.contains("relay"), is_relay, "{text}");
+        assert!(
+            text.contains(&format!(" {} messages", if is_relay { 2 * WRITES } else { 4 * WRITES })),
+            "{text}"
+        );
+    }
 }
 
 #[test]

@@ -14,7 +14,14 @@ const LEGS: [Ends; 2] = [FIRST, CHAINED];
 const SHIFT: i32 = 500;
 
 impl Script {
-    fn say(&mut self, ends: Ends, client: Option<&str>, (api, version): (&str, i16), id: i32, body: &Value) {
+    pub(super) fn say(
+        &mut self,
+        ends: Ends,
+        client: Option<&str>,
+        (api, version): (&str, i16),
+        id: i32,
+        body: &Value,
+    ) {
         let mut message = json!({"direction": "response", "apiName": api, "apiVersion": version, "correlationId": id, "body": body});
         if let Some(client) = client {
             message["direction"] = "request".into();
@@ -39,10 +46,10 @@ impl Script {
     }
 }
 
-const PRODUCE: (&str, i16) = ("Produce", 9);
-const METADATA: (&str, i16) = ("Metadata", 9);
+pub(super) const PRODUCE: (&str, i16) = ("Produce", 9);
+pub(super) const METADATA: (&str, i16) = ("Metadata", 9);
 
-fn write_of(topic: &str, value: &str) -> Value {
+pub(super) fn write_of(topic: &str, value: &str) -> Value {
     let batch = json!({"records": [{"timestamp": 1_700_000_000_000_i64, "value": value}]});
     json!({"acks": -1, "topicData": [{"name": topic, "partitionData": [{"index": 0, "records": [batch]}]}]})
 }
@@ -106,6 +113,40 @@ fn routine_changes_get_one_line_each_and_no_details() {
     assert_eq!(text, summary);
     let ran = kdissect(["diff", "--format", "json", "-"]).run_with(&file_of(&script.packets));
     assert_eq!((ran.status, ran.text().lines().count()), (1, 16));
+}
+
+#[test]
+fn an_address_that_is_passed_on_beside_rewritten_ones_is_an_exception_in_text_and_json() {
+    let brokers = |addresses: [(&str, u16); 2]| {
+        let broker =
+            |(id, (host, port)): (i32, (&str, u16))| json!({"nodeId": id, "host": host, "port": port});
+        json!({"brokers": Vec::from_iter((1..).zip(addresses).map(broker))})
+    };
+    let [first, second, relay] = [("10.0.1.1", 9092), ("10.0.1.2", 9092), ("10.0.2.1", 19_092)];
+    for (of_broker, for_client, is_exception) in [
+        ([first, second], [relay, second], true),
+        ([first, second], [relay, ("10.0.2.1", 19_093)], false),
+        ([first, second], [first, second], false),
+        ([first, relay], [("10.0.2.1", 19_093), relay], false),
+    ] {
+        let mut script = known_relay();
+        script.relay(METADATA, 5, [json!({}), json!({})], [brokers(for_client), brokers(of_broker)]);
+        let text = script.output(&["diff"]);
+        assert_eq!(text.contains("except"), is_exception, "{text}");
+        assert_eq!(script.output(&["check"]).contains("has 1 exception"), is_exception);
+        let ran = kdissect(["diff", "--format", "json", "-"]).run_with(&file_of(&script.packets));
+        let last: Value = serde_json::from_str(ran.text().lines().last().unwrap()).unwrap();
+        if is_exception {
+            let expected = json!({
+                "kind": "address", "listener": FIRST[1], "atClient": "10.0.1.2:9092", "atBroker": "10.0.1.2:9092",
+                "count": 1, "messages": [19],
+            });
+            assert_eq!(last["exception"], expected);
+            assert!(text.contains(last["notes"][0].as_str().unwrap()), "{text}");
+        } else {
+            assert!(!ran.text().contains("exception"), "{last}");
+        }
+    }
 }
 
 #[test]

@@ -70,6 +70,7 @@ impl Conformance<'_> {
 
     pub(in crate::analysis::findings) fn note(&mut self, note: &CaptureNote) {
         self.has_harm |= note.is_error();
+        self.relays.note(note);
         self.zeros.note(note);
         let (CaptureNote::Connection { to, .. }, Some(violation)) = (note, note.violation()) else { return };
         let kind = kinds::of_violation(violation.rule);

@@ -1,5 +1,7 @@
 //! What a relay does beyond its routine, as far as no finding says it. `diff` has the details, from the same rules.
 
+use std::net::SocketAddr;
+
 use crate::analysis::names::counted;
 use crate::capture::{Endpoint, Message};
 use crate::inspect::diff::{Passage, Routine, Side, compare};
@@ -40,7 +42,7 @@ pub struct RelayChanges<'c> {
     counts: [u64; VERBS.len()],
     /// The first message with an oddity.
     first: Option<u64>,
-    relay: Option<Endpoint>,
+    relay: Option<SocketAddr>,
     /// The number of pairs that were too large.
     pub uncompared: u64,
 }
@@ -77,13 +79,8 @@ impl<'c> RelayChanges<'c> {
     }
 
     /// Adds what a relay has received and sent. Returns whether they differ in more than it changes routinely.
-    pub fn add_pair(
-        &mut self,
-        relay: Endpoint,
-        passage: Passage,
-        frames: [Option<Box<KeptFrame>>; 2],
-    ) -> bool {
-        self.relay.get_or_insert(relay);
+    pub fn add_pair(&mut self, passage: Passage, frames: [Option<Box<KeptFrame>>; 2]) -> bool {
+        self.relay.get_or_insert(passage.listener);
         let [Some(received), Some(sent)] = frames else {
             self.uncompared += 1;
             return false;
@@ -112,7 +109,7 @@ impl<'c> RelayChanges<'c> {
         self.counts[oddity as usize] += 1;
         if self.first.is_none_or(|first| message < first) {
             self.first = Some(message);
-            self.relay = Some(relay);
+            self.relay = Some((relay.address, relay.port).into());
         }
     }
 
@@ -128,7 +125,12 @@ impl<'c> RelayChanges<'c> {
         let mut deeds =
             Vec::from_iter(counts.map(|(verb, count)| format!("{verb} {}", counted(count, "message"))));
         let mut first = if deeds.is_empty() { None } else { self.first };
+        let mut relay = self.relay?;
         let exceptions = self.routine.verdict().exceptions;
+        // The first listener can be that of another tenant.
+        if let (None, Some((occurrence, _))) = (first, exceptions.first()) {
+            relay = occurrence.value.listener;
+        }
         if !exceptions.is_empty() {
             deeds.push(format!(
                 "has {} to its mapping of names, addresses and ids",
@@ -138,8 +140,7 @@ impl<'c> RelayChanges<'c> {
             first = uses.flat_map(|uses| uses.examples.iter().copied()).chain(first).min();
         }
         Some(format!(
-            "the relay at {} {} (message {}); `kdissect diff` with only this capture has the details",
-            self.relay?,
+            "the relay at {relay} {} (message {}); `kdissect diff` with only this capture has the details",
             deeds.join(", "),
             first?
         ))

@@ -7,15 +7,15 @@ use super::faults::{FaultDetail, FaultPlace, FaultSender};
 use super::kinds::{RELAY_DAMAGE, RELAY_DROP, RELAY_DUPLICATE, RELAY_LOWERS_ACKS};
 use super::relay_changes::{KeptFrame, Oddity, RelayChanges};
 use super::text::FaultText;
-use crate::analysis::cluster::{ClientKey, Cluster};
+use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::{Closed, error_text};
 use crate::analysis::findings::Severity;
 use crate::analysis::findings::report::Report;
 use crate::analysis::findings::tools::rows::Rows;
 use crate::analysis::names::counted;
 use crate::capture::{
-    Audit, Endpoint, FirstLeg, Gap, Message, Relayed, SECOND, Side, Time, elapsed, is_bootstrap,
-    lasting_bytes, record_sets,
+    Audit, CaptureNote, Endpoint, FirstLeg, Gap, KeptMessage, Message, Relayed, Reported, SECOND, Side, Time,
+    elapsed, is_bootstrap, lasting_bytes, record_sets,
 };
 use crate::inspect::diff::Passage;
 use crate::protocol::api_keys::{
@@ -52,22 +52,12 @@ pub(in crate::analysis::findings) struct RelayFaults<'c> {
     changes: RelayChanges<'c>,
     /// The lasting bytes of batches that were damaged on their way to a broker, each with its relay.
     damaged: Vec<(Vec<u8>, Endpoint)>,
-    /// The reports that count unless their legs turn out to have gaps.
-    absences: Vec<AuditReport>,
-    /// The number of further ones.
-    unjudged: u64,
     /// The responses whose error was not in the broker's response to the same request, by their numbers.
     refusals: HashMap<u64, Refusal>,
     /// The error codes in all responses, each with its sender unless that is certainly a broker.
     errors: HashSet<(Option<Endpoint>, i64)>,
     /// The times at which brokers have ended second legs.
     ends: Rows<u64, Time, 0>,
-}
-
-struct AuditReport {
-    first: FirstLeg,
-    second: Option<u64>,
-    found: Relayed<Kept>,
 }
 
 struct Refusal {
@@ -169,8 +159,6 @@ impl<'c> RelayFaults<'c> {
             audit: Audit::new(budget),
             changes: RelayChanges::new(catalogue, budget),
             damaged: Vec::new(),
-            absences: Vec::new(),
-            unjudged: 0,
             refusals: HashMap::new(),
             errors: HashSet::new(),
             ends: Rows::new(budget),
@@ -230,12 +218,8 @@ impl<'c> RelayFaults<'c> {
         }
     }
 
-    fn defer(&mut self, report: AuditReport) {
-        if self.absences.len() < REMEMBERED {
-            self.absences.push(report);
-        } else {
-            self.unjudged += 1;
-        }
+    pub(super) fn note(&mut self, note: &CaptureNote) {
+        self.audit.add_note(note);
     }
 
     pub fn gap(&mut self, gap: &Gap) {
@@ -252,7 +236,7 @@ impl<'c> RelayFaults<'c> {
             let messages = counted(self.changes.uncompared, "message");
             report.not_judged(format!("what a relay changes in {messages}, for lack of memory"));
         }
-        let unjudged = self.unjudged + self.audit.unjudged();
+        let unjudged = self.audit.unjudged();
         if unjudged > 0 {
             report.not_judged(format!(
                 "whether a relay dropped {}, because too many earlier ones were not passed on; \
@@ -263,8 +247,23 @@ impl<'c> RelayFaults<'c> {
     }
 }
 
-fn collect(reports: &mut Vec<AuditReport>) -> impl FnMut(FirstLeg, Option<u64>, Relayed<Kept>) {
-    |first, second, found| reports.push(AuditReport { first, second, found })
+impl KeptMessage for Kept {
+    const MAX_HELD: usize = REMEMBERED;
+
+    fn held(mut found: Relayed<Kept>) -> Option<Relayed<Kept>> {
+        match &mut found {
+            // Many relays answer what a client begins with.
+            Relayed::Answered { request, .. } if request.witness.api.is_some_and(is_bootstrap) => {
+                return None;
+            }
+            Relayed::Answered { request: kept, .. } | Relayed::MadeUp(kept) | Relayed::Dropped(kept) => {
+                kept.frame = None;
+            }
+            Relayed::HidesRejection { .. } => {}
+            _ => return None,
+        }
+        Some(found)
+    }
 }
 
 impl Witness {
@@ -318,8 +317,7 @@ impl Conformance<'_> {
             witness: Witness::of(message, client, is_malformed),
             frame: changes.keep(message, is_relayed),
         };
-        let mut reports = Vec::new();
-        audit.add(message, is_selected, keep, &mut collect(&mut reports));
+        let reports = audit.add(message, is_selected, keep);
         let mut is_damaged = false;
         for report in reports {
             is_damaged |= self.add_report(report, Some(message));
@@ -335,32 +333,22 @@ impl Conformance<'_> {
         if let (Some(_), Some(time), true) = (closed.legs.first, closed.time(), is_by_broker) {
             self.relays.ends.set(closed.connection.number, time);
         }
-        let mut reports = Vec::new();
-        self.relays.audit.close(closed.connection, &mut collect(&mut reports));
-        for report in reports {
+        for report in self.relays.audit.close(closed.connection) {
             self.add_report(report, None);
         }
     }
 
     /// Adds what relays have failed to do, once the capture has shown its gaps.
-    pub(in crate::analysis::findings) fn finish_relays(&mut self, cluster: &Cluster) {
-        let mut reports = Vec::new();
-        self.relays.audit.finish(&mut collect(&mut reports));
-        for report in reports {
+    pub(in crate::analysis::findings) fn finish_relays(&mut self) {
+        for report in self.relays.audit.finish() {
             self.add_report(report, None);
-        }
-        let is_covered = |leg: u64| cluster.coverage().has_all_messages(leg, None, None);
-        for report in std::mem::take(&mut self.relays.absences) {
-            if is_covered(report.first.connection) && report.second.is_none_or(is_covered) {
-                self.add_absence(report);
-            }
         }
     }
 
     /// Returns whether the relay has made the `current` message malformed.
-    fn add_report(&mut self, mut report: AuditReport, current: Option<&Message<'_>>) -> bool {
-        let relay = report.first.relay;
-        match report.found {
+    fn add_report(&mut self, report: Reported<Kept>, current: Option<&Message<'_>>) -> bool {
+        let Reported { first: FirstLeg { relay, .. }, second, found, .. } = report;
+        match found {
             Relayed::Passed { received, sent, is_overtaken, has_wrong_id, .. } => {
                 let [before, after] = [received.witness, sent.witness];
                 if let (None, Some(code)) = (before.error, after.error) {
@@ -377,25 +365,37 @@ impl Conformance<'_> {
                 }
                 let has_fault = self.add_weakened(relay, [before, after]);
                 if before.is_malformed.is_some() && after.is_malformed.is_some() && damaged.is_none() {
-                    let passage = Passage { relay: relay.address, number: before.number, has_wrong_id };
-                    if self.relays.changes.add_pair(relay, passage, [received.frame, sent.frame])
-                        && !has_fault
-                    {
+                    let listener = (relay.address, relay.port).into();
+                    let passage = Passage { listener, number: before.number, has_wrong_id };
+                    if self.relays.changes.add_pair(passage, [received.frame, sent.frame]) && !has_fault {
                         self.relays.changes.add(Oddity::Changes, relay, before.number);
                     }
                 }
                 return damaged.is_some();
             }
             Relayed::Twice { earlier, sent } => self.add_duplicate(relay, earlier, sent.witness),
-            // Many relays answer what a client begins with.
-            Relayed::Answered { ref request, .. } if request.witness.api.is_some_and(is_bootstrap) => {}
-            Relayed::Answered { request: ref mut kept, .. }
-            | Relayed::MadeUp(ref mut kept)
-            | Relayed::Dropped(ref mut kept) => {
-                kept.frame = None;
-                self.relays.defer(report);
+            Relayed::Dropped(kept) => self.add_drop(relay, second, kept.witness),
+            Relayed::HidesRejection { api, rejection, acknowledgment, time } => {
+                let place = FaultPlace {
+                    message: Some(acknowledgment),
+                    earlier: [Some(rejection.response), None],
+                    time,
+                    api,
+                    ..FaultPlace::of(FaultSender::Relay(relay))
+                };
+                let name = self.catalogue.api_name(api.unwrap_or(-1));
+                self.add(place, &RELAY_DAMAGE, Severity::Error, FaultDetail::HiddenRejection, || {
+                    format!(
+                        "the broker rejected a {name} request with {} in message {}, and the relay acknowledged it in message {acknowledgment}",
+                        error_text(rejection.code),
+                        rejection.response
+                    )
+                });
+                self.relays.changes.explain_change();
             }
-            Relayed::HidesRejection { .. } => self.relays.defer(report),
+            Relayed::Answered { request: kept, .. } | Relayed::MadeUp(kept) => {
+                self.relays.changes.add(Oddity::Answers, relay, kept.witness.number);
+            }
             // These are what relays are for.
             Relayed::Resent(_) | Relayed::Split(_) | Relayed::Added(_) => {}
             Relayed::Absorbed | Relayed::Superseded | Relayed::InTransit => {}
@@ -450,46 +450,18 @@ impl Conformance<'_> {
         self.add(place, &RELAY_DUPLICATE, severity, FaultDetail::None, || words);
     }
 
-    fn add_absence(&mut self, AuditReport { first: FirstLeg { relay, .. }, second, found }: AuditReport) {
-        match found {
-            Relayed::Dropped(Kept { witness, .. }) => {
-                let Witness { number, time, direction, acks, .. } = witness;
-                // A relay that has lost its broker cannot pass on any request, and is not to blame for that.
-                let lost_at = second.and_then(|second| self.relays.ends.get(second));
-                if direction == Direction::Request
-                    && lost_at.is_some_and(|end| elapsed(time, *end) < Some(SECOND))
-                {
-                    return self.relays.changes.add(Oddity::Drops, relay, number);
-                }
-                let name = witness.name(self.catalogue);
-                let detail = if acks == Some(0) { FaultDetail::Unacknowledged } else { FaultDetail::None };
-                self.add(witness.place(relay), &RELAY_DROP, Severity::Warning, detail, || {
-                    format!("the relay received a {name} in message {number}, and did not pass it on")
-                });
-            }
-            Relayed::HidesRejection { api, rejection, acknowledgment, time } => {
-                let place = FaultPlace {
-                    message: Some(acknowledgment),
-                    earlier: [Some(rejection.response), None],
-                    time,
-                    api,
-                    ..FaultPlace::of(FaultSender::Relay(relay))
-                };
-                let name = self.catalogue.api_name(api.unwrap_or(-1));
-                self.add(place, &RELAY_DAMAGE, Severity::Error, FaultDetail::HiddenRejection, || {
-                    format!(
-                        "the broker rejected a {name} request with {} in message {}, and the relay acknowledged it in message {acknowledgment}",
-                        error_text(rejection.code),
-                        rejection.response
-                    )
-                });
-                self.relays.changes.explain_change();
-            }
-            Relayed::Answered { request: kept, .. } | Relayed::MadeUp(kept) => {
-                self.relays.changes.add(Oddity::Answers, relay, kept.witness.number);
-            }
-            _ => {}
+    fn add_drop(&mut self, relay: Endpoint, second: Option<u64>, witness: Witness) {
+        let Witness { number, time, direction, acks, .. } = witness;
+        // A relay that has lost its broker cannot pass on any request, and is not to blame for that.
+        let lost_at = second.and_then(|second| self.relays.ends.get(second));
+        if direction == Direction::Request && lost_at.is_some_and(|end| elapsed(time, *end) < Some(SECOND)) {
+            return self.relays.changes.add(Oddity::Drops, relay, number);
         }
+        let name = witness.name(self.catalogue);
+        let detail = if acks == Some(0) { FaultDetail::Unacknowledged } else { FaultDetail::None };
+        self.add(witness.place(relay), &RELAY_DROP, Severity::Warning, detail, || {
+            format!("the relay received a {name} in message {number}, and did not pass it on")
+        });
     }
 
     fn add_damage(&mut self, message: &Message<'_>, relay: Endpoint, [received, sent]: [Witness; 2]) {

@@ -13,7 +13,7 @@ use crate::cli::terminal::streams::written;
 use kdissect::capture::diagnosis::Hints;
 use kdissect::capture::framing::SkipReason;
 use kdissect::capture::{
-    self, CaptureNote, ClosedConnection, Gap, GapKind, Identity, LegUse, NeededNames, Needs, TopicNames,
+    self, CaptureNote, ClosedConnection, Gap, Gaps, Identity, LegUse, NeededNames, Needs, TopicNames,
 };
 use kdissect::inspect::diff::{Side, Turn};
 use kdissect::protocol::layout::Catalogue;
@@ -68,10 +68,8 @@ pub fn conversations<const N: usize>(
         read(args.reader(catalogue, &args.filter(catalogue)?, account)?, vec![input], &mut picker, account).1,
     )?;
     let ConnectionPicker { picked, of_kafka, gaps, .. } = picker;
-    if let Some(absent) = numbers
-        .iter()
-        .flatten()
-        .find(|number| !of_kafka.contains(number) && !gaps.connections.contains(number))
+    if let Some(absent) =
+        numbers.iter().flatten().find(|number| !of_kafka.contains(number) && !gaps.has_connection(**number))
     {
         let others = connections(&of_kafka);
         return Err(Error(format!(
@@ -79,7 +77,7 @@ pub fn conversations<const N: usize>(
         )));
     }
     Ok(picked.map(|(number, mut conversation)| {
-        conversation.has_gaps = number.map_or(gaps.are_anywhere(), |number| gaps.are_in(number));
+        conversation.has_gaps = number.map_or(gaps.are_anywhere(), |number| gaps.are_in(number, None));
         conversation
     }))
 }
@@ -201,7 +199,10 @@ impl<const N: usize> Sink for ConnectionPicker<'_, N> {
     }
 
     fn see_note(&mut self, note: &CaptureNote) -> bool {
-        matches!(note, CaptureNote::Skipped { reason: SkipReason::Midway, .. }) || self.gaps.add_note(note)
+        if !matches!(note, CaptureNote::Skipped { reason: SkipReason::Midway, .. }) {
+            self.gaps.add_note(note);
+        }
+        !matches!(note, CaptureNote::Unanswered { .. })
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
@@ -212,7 +213,7 @@ impl<const N: usize> Sink for ConnectionPicker<'_, N> {
     }
 
     fn skip_closed(&mut self, connection: &ClosedConnection) {
-        self.gaps.connections.remove(&connection.number);
+        self.gaps.forget(connection.number);
     }
 
     fn see_gap(&mut self, gap: &Gap) {
@@ -221,59 +222,5 @@ impl<const N: usize> Sink for ConnectionPicker<'_, N> {
 
     fn is_done(&self) -> bool {
         self.picked.iter().all(|(_, conversation)| !conversation.has_room())
-    }
-}
-
-/// Where a capture lacks messages or parts of them, or has not decrypted them.
-#[derive(Default)]
-pub struct Gaps {
-    connections: BTreeSet<u64>,
-    /// Whether messages of any connection can be missing.
-    is_common: bool,
-}
-
-impl Gaps {
-    pub fn are_in(&self, connection: u64) -> bool {
-        self.is_common || self.connections.contains(&connection)
-    }
-
-    pub fn are_anywhere(&self) -> bool {
-        self.is_common || !self.connections.is_empty()
-    }
-
-    pub fn add_message(&mut self, message: &capture::Message<'_>) {
-        if message.missing + message.not_kept > 0 {
-            self.connections.insert(message.connection);
-        }
-    }
-
-    pub fn add_text(&mut self, note: &Note) {
-        self.is_common |= note.is_error && note.connection.is_none();
-    }
-
-    /// Returns whether the note is worth showing beside a comparison.
-    pub fn add_note(&mut self, note: &CaptureNote) -> bool {
-        if let CaptureNote::Skipped { connection, .. } = note {
-            self.connections.insert(*connection);
-        }
-        !matches!(note, CaptureNote::Unanswered { .. })
-    }
-
-    pub fn add_closed(&mut self, connection: &ClosedConnection) {
-        if connection.is_encrypted && !connection.is_kafka && !connection.is_kafka_port {
-            self.connections.remove(&connection.number);
-        } else if connection.hides_messages() || connection.is_kafka && connection.missing > 0 {
-            self.connections.insert(connection.number);
-        }
-    }
-
-    pub fn add_gap(&mut self, gap: &Gap) {
-        match gap {
-            // Any capture begins at some point.
-            Gap::Connection(gap) if gap.kind == GapKind::Beginning => {}
-            Gap::Connection(gap) if gap.kind == GapKind::OmittedElsewhere => self.is_common = true,
-            Gap::Connection(gap) => _ = self.connections.insert(gap.connection),
-            Gap::Blackout(_) => self.is_common = true,
-        }
     }
 }

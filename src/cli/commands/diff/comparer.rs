@@ -85,8 +85,8 @@ impl<'c, 'd> Comparer<'c, 'd> {
         passage: Option<Passage>,
     ) -> io::Result<bool> {
         let (args, catalogue) = (self.args, self.decoder.catalogue());
-        // The other forms have no summary, so they show every change.
-        let passage = if args.form() == DiffForm::Changes { passage } else { None };
+        // The other forms show only pairs.
+        let passage = if matches!(args.form(), DiffForm::Changes | DiffForm::Json) { passage } else { None };
         self.has_guess |= a.is_guess() || b.is_guess();
         let has_same_bytes = a.has_bytes_of(&b, self.skips_correlation_ids);
         let wants_picture = args.form() == DiffForm::Picture && self.pictured.is_none();
@@ -130,6 +130,11 @@ impl<'c, 'd> Comparer<'c, 'd> {
             self.causes.add(&message.name, causes);
         }
         self.totals.differing += usize::from(differs);
+        // Only the text has a summary for the routine changes, which are then taken out.
+        let has_summary = args.form() == DiffForm::Changes;
+        if is_shown && !has_summary {
+            self.show(out, [&a, &b], &comparison)?;
+        }
         if let Some((relay, passage)) = self.relay.as_mut().zip(passage) {
             relay.routine.take_from(passage, &mut comparison, [a.side(), b.side()]);
             // The fields of a malformed message are not all compared.
@@ -139,7 +144,7 @@ impl<'c, 'd> Comparer<'c, 'd> {
                 relay.add_changes(a.kind(catalogue), &comparison);
             }
         }
-        if is_shown {
+        if is_shown && has_summary {
             self.show(out, [&a, &b], &comparison)?;
         }
         if wants_picture || args.form() == DiffForm::Picture && differs && self.totals.differing == 1 {
@@ -230,6 +235,9 @@ impl<'c, 'd> Comparer<'c, 'd> {
             match &mut summary {
                 Some(summary) if has_summary => summary.write(out, self.decoder.catalogue(), theme)?,
                 Some(summary) => {
+                    if args.form() == DiffForm::Json {
+                        summary.write_exceptions(out, self.decoder.catalogue())?;
+                    }
                     closing.extend(summary.delays().map(|delays| format!("the relay delays {delays}")))
                 }
                 None => {}

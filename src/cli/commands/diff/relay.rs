@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::net::IpAddr;
 
 use super::DiffArgs;
-use super::captures::{Copier, Gaps};
+use super::captures::Copier;
 use super::comparer::Comparer;
 use super::message::Compared;
 use crate::cli::account::RunAccount;
@@ -15,8 +15,8 @@ use crate::cli::inputs::capture_reader::read;
 use crate::cli::output::output_files::Yield;
 use crate::cli::terminal::streams::{say, written};
 use kdissect::capture::{
-    self, Audit, CaptureNote, ClosedConnection, Endpoint, FirstLeg, Gap, Identity, LegUse, NeededNames,
-    Needs, Relayed, TopicNames,
+    self, Audit, CaptureNote, ClosedConnection, Endpoint, Gap, Identity, KeptMessage, LegUse, NeededNames,
+    Needs, RelayEnds, Relayed, Reported, TopicNames,
 };
 use kdissect::inspect::diff::{Passage, Which};
 use kdissect::protocol::decode::Decoder;
@@ -52,17 +52,14 @@ pub fn run(
             counts: MessageCounts::default(),
             unselected: 0,
             in_transit: 0,
-            absences: Vec::new(),
             first_legs: BTreeSet::new(),
         },
-        gaps: Gaps::default(),
         connections: BTreeMap::new(),
         second_legs: BTreeSet::new(),
-        sources: BTreeSet::new(),
         account,
     };
     written(read(reader, vec![capture], &mut sink, account).1)?;
-    sink.audit.finish(&mut |first, second, found| sink.tally.add(first, second, found));
+    sink.audit.finish().into_iter().for_each(|report| sink.tally.count(report));
     if sink.second_legs.is_empty() {
         account.add_yield(Yield::Nothing);
         say(format!(
@@ -71,12 +68,6 @@ pub fn run(
              with --connection N,M"
         ));
         return Ok(Outcome::Malformed);
-    }
-    for Absence { first, second, found } in std::mem::take(&mut sink.tally.absences) {
-        if !sink.gaps.are_in(first.connection) && !second.is_some_and(|second| sink.gaps.are_in(second)) {
-            sink.tally.first_legs.insert(first.connection);
-            sink.tally.count(first, found);
-        }
     }
     let omissions = sink.close_account();
     let tally = sink.tally;
@@ -113,12 +104,7 @@ struct Kept {
     copy: Option<(Box<Compared>, Account)>,
 }
 
-/// A report that is true unless its legs turn out to have gaps.
-struct Absence {
-    first: FirstLeg,
-    second: Option<u64>,
-    found: Relayed<Kept>,
-}
+impl KeptMessage for Kept {}
 
 /// A connection with its numbers of selected messages.
 struct CountedConnection {
@@ -135,11 +121,8 @@ struct RelaySink<'s, 'd> {
     audit: Audit<Kept>,
     copier: Copier<'s>,
     tally: Tally<'s, 'd>,
-    gaps: Gaps,
     connections: BTreeMap<u64, CountedConnection>,
     second_legs: BTreeSet<u64>,
-    /// The addresses from which those come.
-    sources: BTreeSet<IpAddr>,
     account: &'s RunAccount,
 }
 
@@ -155,7 +138,6 @@ struct Tally<'t, 'd> {
     /// The number of the counted messages that the filter selects only through their partners.
     unselected: u64,
     in_transit: u64,
-    absences: Vec<Absence>,
     first_legs: BTreeSet<u64>,
 }
 
@@ -164,17 +146,8 @@ impl Tally<'_, '_> {
         self.comparer.relay.get_or_insert_with(|| RelaySummary::new(budget::get()))
     }
 
-    fn add(&mut self, first: FirstLeg, second: Option<u64>, found: Relayed<Kept>) {
-        if second.is_some() {
-            self.first_legs.insert(first.connection);
-        }
-        match found {
-            Relayed::Passed { .. } | Relayed::Twice { .. } | Relayed::Resent(_) => self.count(first, found),
-            _ => self.absences.push(Absence { first, second, found }),
-        }
-    }
-
-    fn count(&mut self, first: FirstLeg, found: Relayed<Kept>) {
+    fn count(&mut self, Reported { first, found, .. }: Reported<Kept>) {
+        self.first_legs.insert(first.connection);
         match found {
             Relayed::Passed { received, sent, delay, is_overtaken, has_wrong_id } => {
                 let unselected = u64::from(!received.is_selected) + u64::from(!sent.is_selected);
@@ -183,7 +156,8 @@ impl Tally<'_, '_> {
                 let delays =
                     &mut self.summary().delays[usize::from(a.owned.heading.direction == Direction::Response)];
                 delays.extend(delay.map(|delay| delay.as_nanos()));
-                let passage = Passage { relay: first.relay.address, number: a.number, has_wrong_id };
+                let listener = (first.relay.address, first.relay.port).into();
+                let passage = Passage { listener, number: a.number, has_wrong_id };
                 if self.result.is_ok() {
                     self.result = self.pair([*a, *b], passage, is_overtaken);
                 }
@@ -238,7 +212,6 @@ impl Tally<'_, '_> {
 
 impl RelaySink<'_, '_> {
     fn add(&mut self, message: &capture::Message<'_>, names: &TopicNames, is_selected: bool) {
-        self.gaps.add_message(message);
         let [client, server] = message.ends();
         let connection = self.connections.entry(message.connection).or_insert(CountedConnection {
             client: client.address,
@@ -257,11 +230,7 @@ impl RelaySink<'_, '_> {
         }
         if let Some(first) = message.first_leg {
             self.second_legs.insert(message.connection);
-            self.sources.insert(client.address);
             self.tally.first_legs.insert(first.connection);
-            let summary = self.tally.summary();
-            summary.fronts.insert(first.relay);
-            summary.brokers.insert(server);
         }
         let keep = || {
             let copy = self.copier.copy(message, names);
@@ -269,15 +238,12 @@ impl RelaySink<'_, '_> {
                 budget::get().account(Share::Tables, "some messages of the relay are not compared");
             Kept { is_selected, copy: account.take(copy.memory()).then(|| (Box::new(copy), account)) }
         };
-        self.audit.add(message, is_selected, keep, &mut |first, second, found| {
-            self.tally.add(first, second, found)
-        });
+        self.audit.add(message, is_selected, keep).into_iter().for_each(|report| self.tally.count(report));
     }
 
     /// Counts all messages without a known fate as not compared. Returns the omissions that make the result incomplete.
     fn close_account(&mut self) -> Vec<String> {
-        let summary = self.tally.summary();
-        let (fronts, brokers) = (summary.fronts.clone(), summary.brokers.clone());
+        let RelayEnds { fronts, sources, brokers } = self.audit.relays();
         let is_second = |number: &u64| self.second_legs.contains(number);
         let of_clients = Vec::from_iter(self.connections.iter().filter(|(number, connection)| {
             !is_second(number)
@@ -287,7 +253,7 @@ impl RelaySink<'_, '_> {
             Vec::from_iter(of_clients.iter().filter(|(number, _)| !self.tally.first_legs.contains(number)));
         let to_brokers = self.connections.iter().filter(|(number, connection)| {
             let may_be_partner = !alone.is_empty()
-                && self.sources.contains(&connection.client)
+                && sources.contains(&connection.client)
                 && brokers.contains(&connection.server)
                 && !fronts.contains(&connection.server)
                 && !self.tally.first_legs.contains(number);
@@ -316,9 +282,9 @@ impl RelaySink<'_, '_> {
             }
             omissions.push(line);
         }
-        if all.iter().any(|(number, _)| self.gaps.are_in(**number)) {
+        if all.iter().any(|(number, _)| self.audit.has_gaps_in(**number)) {
             omissions.push(
-                "some relayed connections have capture gaps, so their messages without a partner are not compared"
+                "some relayed connections have capture gaps, so a message whose partner may be in a gap is not compared"
                     .to_owned(),
             );
         }
@@ -335,6 +301,7 @@ impl RelaySink<'_, '_> {
         let (connections, messages) =
             (of_clients.len(), of_clients.iter().map(|(_, one)| one.messages).sum());
         let summary = self.tally.summary();
+        summary.ends = self.audit.relays().clone();
         summary.connections = connections;
         summary.messages = messages;
         summary.counts = counts;
@@ -350,7 +317,6 @@ impl Sink for RelaySink<'_, '_> {
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {
-        self.gaps.add_text(note);
         self.account.note(note);
         Ok(())
     }
@@ -369,13 +335,13 @@ impl Sink for RelaySink<'_, '_> {
     }
 
     fn see_note(&mut self, note: &CaptureNote) -> bool {
-        // Those say that each exchange is counted once, which a comparison does not do.
-        self.gaps.add_note(note) && !matches!(note, CaptureNote::Points(_))
+        self.audit.add_note(note);
+        // The summary has the requests without a response, and does not count each exchange once as the other note says.
+        !matches!(note, CaptureNote::Unanswered { .. } | CaptureNote::Points(_))
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
-        self.gaps.add_closed(connection);
-        self.audit.close(connection, &mut |first, second, found| self.tally.add(first, second, found));
+        self.audit.close(connection).into_iter().for_each(|report| self.tally.count(report));
     }
 
     fn skip_closed(&mut self, connection: &ClosedConnection) {
@@ -383,7 +349,6 @@ impl Sink for RelaySink<'_, '_> {
     }
 
     fn see_gap(&mut self, gap: &Gap) {
-        self.gaps.add_gap(gap);
         self.audit.add_gap(gap);
     }
 }
