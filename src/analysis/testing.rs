@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use foldhash::{HashMap, HashMapExt};
 
 use super::{Statistics, Table, TableChoice, TableKind};
-use crate::capture::{KeptSummaries, Packet, Session, Settings, Sink, Time};
+use crate::capture::{KeptSummaries, Packet, Period, Session, Settings, Sink, Time};
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::encode::frame::{HeaderValues, assemble};
 use crate::protocol::encode::record_values::{Batch, Record, Records, RecordsEntry};
@@ -183,6 +183,13 @@ impl<O: Sink> Conversation<O> {
         let correlation_id = self.request(port, api, version, request);
         self.wait(latency);
         self.response(port, api, version, response, correlation_id);
+    }
+
+    /// Lets time pass between two files of the capture.
+    pub fn interrupt(&mut self, milliseconds: i64) {
+        let start = Time(START + self.now);
+        self.wait(milliseconds);
+        self.session.interrupt(Period::new(start, Time(START + self.now)), &mut self.output);
     }
 
     /// Ends the capture.

@@ -160,6 +160,18 @@ mod tests {
     }
 
     #[test]
+    fn an_interruption_can_hide_the_cause() {
+        let is_stalled_before = |milliseconds| {
+            let mut talk = waiting(-1, &[1, 2, 3], |talk| talk.ping(50002));
+            talk.wait(milliseconds);
+            talk.interrupt(2000);
+            talk.ping(50002);
+            is_stalled(talk)
+        };
+        assert!(is_stalled_before(40_000) && !is_stalled_before(100));
+    }
+
+    #[test]
     fn only_replicated_writes_wait_while_others_are_answered() {
         let ping = |talk: &mut Talk| talk.ping(50002);
         waiting(-1, &[1, 2, 3], ping).assert_cause("replication-stalled", Warning, "does not show which one");

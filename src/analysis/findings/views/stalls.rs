@@ -57,7 +57,7 @@ pub struct Stall {
     pub partitions: Vec<PartitionKey>,
     /// The follower that has left an ISR of the leader since it began.
     pub dropout: Option<Dropout>,
-    /// Whether the capture has cut off a message that can have shown its cause.
+    /// Whether the capture has missed or cut off a message that can have shown its cause.
     pub may_lack_cause: bool,
 }
 
@@ -154,8 +154,10 @@ impl Stalls {
                     && !stall.partitions.iter().any(is_unreplicated)
                 {
                     let during = Period::new(stall.period.start, stall.period.end + NOTICED);
-                    let may_lack_cause = dropout.is_none()
-                        && self.0.iter().any(|(_, broker)| broker.truncated_signs.overlaps(during));
+                    let is_cut = self.0.iter().any(|(_, broker)| broker.truncated_signs.overlaps(during));
+                    let is_interrupted =
+                        cluster.coverage().blackouts().iter().any(|gap| gap.overlaps(during));
+                    let may_lack_cause = is_interrupted || is_cut && dropout.is_none();
                     all.push(Stall { dropout, may_lack_cause, ..stall.clone() });
                 }
             }
