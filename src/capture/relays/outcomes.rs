@@ -57,7 +57,7 @@ impl Outcomes {
 }
 
 /// The offsets at which a Produce response acknowledges records.
-pub fn base_offsets<'m>(response: &'m Message<'_>) -> impl Iterator<Item = i64> {
+pub fn base_offsets(response: &Message<'_>) -> impl Iterator<Item = i64> {
     let tree = &*response.tree;
     let data = tree.data(response.frame.bytes);
     let nodes = if response.heading.api_key == Some(PRODUCE) { &tree.nodes[..] } else { &[] };
