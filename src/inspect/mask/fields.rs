@@ -58,7 +58,7 @@ impl Fields {
                 continue;
             }
             let follows_secret = fields.marked.last().is_some_and(|secret| secret.end == range.start);
-            let is_odd = is_odd(frame, node)
+            let is_odd = is_odd(frame, tree, node)
                 || follows_secret && is_large_number(frame, node)
                 || is_guess && node.kind() == Kind::UnknownTag;
             // The message within an envelope can be malformed while the envelope is valid.
@@ -187,7 +187,7 @@ fn is_place_for_secret(tree: &Tree, index: usize) -> bool {
 }
 
 /// Whether a string has the bytes of numbers, or a number or a bool those of a text.
-fn is_odd(frame: &[u8], node: &Node) -> bool {
+fn is_odd(frame: &[u8], tree: &Tree, node: &Node) -> bool {
     let is_text = |bytes: &[u8]| bytes.iter().all(|byte| matches!(byte, b' '..=b'~'));
     let (start, stop) = (node.start() as usize, node.stop() as usize);
     match node.kind() {
@@ -195,6 +195,10 @@ fn is_odd(frame: &[u8], node: &Node) -> bool {
             text.chars().all(|letter| !letter.is_control() || letter.is_ascii_whitespace())
         }),
         Kind::Bool => frame[start] > 1,
+        // Error codes are small, so two characters are none.
+        Kind::Int if tree.field_of(node).meaning.is_some_and(|meaning| meaning.is_error_code()) => {
+            is_text(node.bytes(frame))
+        }
         // One random id in fifty is four characters, so an int32 counts only as a part of a longer text.
         Kind::Int if node.len() >= 4 && !node.flags().contains(Flags::HEADER) => {
             let around = &frame[start.saturating_sub(1)..frame.len().min(stop + 1)];

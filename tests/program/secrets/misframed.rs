@@ -245,6 +245,8 @@ fn a_slice_with_a_wrong_size_hides_what_a_stream_does() {
     for (name, size) in [
         ("CreateDelegationTokenResponse v0", 49),
         ("CreateTopicsResponse v6", 242),
+        ("EnvelopeResponse v0", 10),
+        ("EnvelopeResponse v0", 20),
         ("CreateTopicsResponse v6", 275),
         ("SaslAuthenticateResponse v1", 38),
         ("DescribeConfigsResponse v0", 151),
