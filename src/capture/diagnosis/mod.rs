@@ -108,7 +108,7 @@ impl Symptom {
     /// Says that a frame is truncated, if that is why the decoder has stopped.
     fn name_truncation(&mut self, Suspect { frame, tree, .. }: &Suspect<'_>) {
         /// Larger numbers before bytes that match nothing are hardly a size.
-        const USUAL_SIZE: usize = 1 << 16;
+        const MAX_CREDIBLE_SIZE: usize = 1 << 16;
         let sized = Frame { sized: true, ..*frame };
         let present = sized.content().len();
         let size = sized.size().and_then(|size| usize::try_from(size).ok()).filter(|size| *size > present);
@@ -126,7 +126,7 @@ impl Symptom {
         };
         if is_cut && frame.sized && !first.kind.is_independent_of_cut() {
             self.text = format!("the frame is truncated {numbers}");
-        } else if first.kind == DiagnosticKind::Unrecognized && size < USUAL_SIZE {
+        } else if first.kind == DiagnosticKind::Unrecognized && size < MAX_CREDIBLE_SIZE {
             self.text = format!("the frame may be truncated {numbers}; {}", self.text);
         }
     }

@@ -4,7 +4,7 @@ mod doubt;
 mod track_record;
 
 pub(super) use self::doubt::Examinations;
-pub(crate) use self::doubt::MAX_MISCOUNT;
+pub(crate) use self::doubt::MAX_LACKING;
 use self::doubt::{Trust, placement_before};
 use self::track_record::TrackRecord;
 use super::frame_buffer::FrameBuffer;

@@ -17,7 +17,7 @@ mod search;
 mod tests;
 
 pub(crate) use crate::input::conversation::boundary;
-pub(crate) use framer::MAX_MISCOUNT;
+pub(crate) use framer::MAX_LACKING;
 pub use framer::{FrameLimits, Framer};
 pub(crate) use receiver::Completeness;
 pub use receiver::{CapturedFrame, Expected, Foreign, FrameReceiver, Plausibility, SkipReason, Skipped};

@@ -11,7 +11,7 @@ pub(super) const MAX_SHOWN: usize = 64;
 /// The maximum length of a message header, in bytes.
 pub(super) const MAX_HEADER_LEN: usize = 1 << 16;
 /// The number of consecutive messages that are accepted although each is only [`Plausibility::Possible`].
-const CHAIN: usize = 4;
+const POSSIBLE_IN_A_ROW: usize = 4;
 
 /// The value of the size field at the beginning of the bytes.
 pub(super) fn size_field(bytes: &[u8]) -> Option<u32> {
@@ -324,7 +324,7 @@ impl Search {
             Plausibility::Possible => {
                 let mut next = next;
                 let mut links = 1;
-                while links < CHAIN && next < bytes.len() {
+                while links < POSSIBLE_IN_A_ROW && next < bytes.len() {
                     match judge(&bytes[next..], limits, receiver) {
                         Plausibility::No => return Candidate::None,
                         Plausibility::Undecided => return unresolved(),
@@ -339,7 +339,7 @@ impl Search {
                 // Since most segments begin with a message, the first position of a capture needs less
                 // evidence.
                 let is_first = self.reason == SkipReason::Midway && self.start == self.from && self.at == 0;
-                let enough = if is_first { 2 } else { CHAIN };
+                let enough = if is_first { 2 } else { POSSIBLE_IN_A_ROW };
                 let fits = links >= enough || links + 1 == enough && next == bytes.len();
                 match fits {
                     true => Candidate::Boundary,

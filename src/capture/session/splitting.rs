@@ -3,7 +3,7 @@
 use super::frames::FrameHandler;
 use super::state::Judge;
 use crate::capture::connection::{SessionConnection, Side};
-use crate::capture::framing::MAX_MISCOUNT;
+use crate::capture::framing::MAX_LACKING;
 use crate::capture::{Duration, PendingRequest, RequestInfo, elapsed};
 use crate::input::conversation::split::{Body, Context, Outcome, Split, Window, WindowEnd};
 use crate::input::conversation::{Framing, response_id};
@@ -84,7 +84,7 @@ impl FrameHandler<'_, '_> {
         let frame = Frame { bytes: &window.bytes[..split.len], sized: true };
         match split.body {
             Body::Complete => true,
-            _ if lacking as u64 > MAX_MISCOUNT => false,
+            _ if lacking as u64 > MAX_LACKING => false,
             Body::Truncated if split.placement.is_delimited => lacking <= MAX_UNWRITTEN,
             Body::Truncated => {
                 window.end == WindowEnd::Input

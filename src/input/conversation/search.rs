@@ -362,13 +362,13 @@ impl<'s> FrameSearch<'s> {
 /// Whether a request has a name where its client id begins, after a small length of any width. A short name needs the
 /// right length.
 fn has_client_name(frame: Frame<'_>) -> bool {
-    const MIN_LEN: usize = 4;
+    const MIN_NAME_LEN: usize = 4;
     let is_of_name = |byte: &&u8| byte.is_ascii_alphanumeric() || b"._-".contains(byte);
     let after_id = frame.content().get(8..).unwrap_or_default();
     (0..=size_of::<i32>()).filter_map(|width| after_id.split_at_checked(width)).any(|(length, rest)| {
-        let len = rest.iter().take(MIN_LEN).take_while(is_of_name).count();
+        let len = rest.iter().take(MIN_NAME_LEN).take_while(is_of_name).count();
         match length {
-            _ if len == MIN_LEN => length.iter().filter(|byte| **byte != 0).count() <= 1,
+            _ if len == MIN_NAME_LEN => length.iter().filter(|byte| **byte != 0).count() <= 1,
             [0, stated] => len > 0 && usize::from(*stated) == len,
             _ => false,
         }

@@ -17,11 +17,11 @@ use crate::input::conversation::split::{Outcome, Window, WindowEnd};
 use crate::protocol::decode::{Placement, Rival};
 
 /// The length of a size field and a header with a client id of the usual length.
-const HEAD: usize = 64;
+const EXAMINED_START_LEN: usize = 64;
 /// The length of a size field and a correlation id.
 const SHORTEST_FRAME: usize = 8;
 /// The maximum number of bytes by which a size is taken to be miscounted. If more are lacking, they were not sent.
-pub(crate) const MAX_MISCOUNT: u64 = 64;
+pub(crate) const MAX_LACKING: u64 = 64;
 /// The smallest maximum segment size (RFC 9293). A shorter packet ends where its sender has stopped writing.
 const MIN_FULL_PACKET: u64 = 536;
 
@@ -49,10 +49,10 @@ impl Sign {
     /// ones.
     fn allowance(self, len: u64) -> u64 {
         /// Short frames can be examined after each packet.
-        const MIN_LEN: u64 = 32 << 10;
+        const MIN_INTERVAL: u64 = 32 << 10;
         match self {
-            Sign::Recurring => len.max(MIN_LEN),
-            Sign::Pause => 8 * len.max(MIN_LEN),
+            Sign::Recurring => len.max(MIN_INTERVAL),
+            Sign::Pause => 8 * len.max(MIN_INTERVAL),
             Sign::Rare => u64::MAX,
         }
     }
@@ -77,7 +77,7 @@ impl Framer {
             && self.turn_at != self.position
             && (self.trust == Trust::Suspended
                 || self.whole.is_none_or(|whole| {
-                    self.buffer.at < MIN_FULL_PACKET || whole - self.buffer.at <= MAX_MISCOUNT
+                    self.buffer.at < MIN_FULL_PACKET || whole - self.buffer.at <= MAX_LACKING
                 }))
     }
 
@@ -132,8 +132,8 @@ impl Framer {
         let joined;
         let head = match held.len() {
             0 => next,
-            1..HEAD => {
-                joined = [held, &next[..next.len().min(HEAD)]].concat();
+            1..EXAMINED_START_LEN => {
+                joined = [held, &next[..next.len().min(EXAMINED_START_LEN)]].concat();
                 &joined
             }
             _ => held,
@@ -141,7 +141,7 @@ impl Framer {
         let size = size_field(head)?;
         let total = (held.len() + next.len()) as u64;
         let is_doubtful = match total.checked_sub(4 + u64::from(size)) {
-            _ if held.len() < HEAD && !self.is_size(size) => true,
+            _ if held.len() < EXAMINED_START_LEN && !self.is_size(size) => true,
             Some(0) if held.is_empty() => false,
             Some(0) => {
                 // A sender that writes piece by piece may not have counted its last piece.
@@ -159,7 +159,9 @@ impl Framer {
             None => {
                 let includes_itself = total == u64::from(size);
                 let may_be_little_endian = self.reaches(4 + u64::from(size.swap_bytes()), next);
-                includes_itself || may_be_little_endian || held.len() < HEAD && may_lack_size(head, receiver)
+                includes_itself
+                    || may_be_little_endian
+                    || held.len() < EXAMINED_START_LEN && may_lack_size(head, receiver)
             }
         };
         if is_doubtful {
@@ -217,7 +219,7 @@ impl Framer {
             return self.is_size(size);
         }
         // The sender may be done with a message that is nearly complete.
-        let may_be_over = window.end == WindowEnd::Turn && lacking <= MAX_MISCOUNT;
+        let may_be_over = window.end == WindowEnd::Turn && lacking <= MAX_LACKING;
         !may_be_over
             && self.judge_start(own, receiver) >= Plausibility::Possible
             && self.judge_start(rest, receiver) != Plausibility::No

@@ -49,11 +49,11 @@ const SAMPLED: usize = 16 << 10;
 /// A message that ends closer to the end of a buffer is decided with more bytes.
 const MIN_AFTER: usize = 4 << 10;
 /// The length of a size field and a request header with a client id of the usual length.
-const HEAD: usize = 64;
+const USUAL_START_LEN: usize = 64;
 /// Larger sizes are more often other data than frames.
-const USUAL_SIZE: usize = 16 << 20;
+const MAX_LIKELY_SIZE: usize = 16 << 20;
 /// This many size fields do not lead to each other by chance.
-const CHAIN: usize = 8;
+const CONVINCING_SIZES: usize = 8;
 /// The number of ends that one scan proposes before a convincing one.
 const MAX_PROPOSED: usize = 32;
 /// The cost of looking for a header at an offset, of starting to decode, and of trying all layouts, in steps. The bytes
@@ -119,7 +119,7 @@ impl<'c> Search<'c> {
         let is_faint = |header: &Header<'c>| {
             header.role == Role::Unknown || !header.from.sized && header.evidence < NOTABLE
         };
-        if headers.iter().all(is_faint) && sizes_agree(bytes, CHAIN) {
+        if headers.iter().all(is_faint) && sizes_agree(bytes, CONVINCING_SIZES) {
             return Outcome::AsStated;
         }
         if let Some(unknown) = headers.iter().find(|header| header.role == Role::Unknown)
@@ -162,7 +162,7 @@ impl<'c> Search<'c> {
         let best = candidates.first().filter(|best| self.is_credible(best));
         let may_go_on = match best {
             Some(best) => self.unfinished > Some(best.score) || self.may_go_on(best),
-            None if is_unknown => end == WindowEnd::Packet && bytes.len() < HEAD,
+            None if is_unknown => end == WindowEnd::Packet && bytes.len() < USUAL_START_LEN,
             None => self.unfinished.is_some(),
         };
         match best {
@@ -213,7 +213,7 @@ impl<'c> Search<'c> {
             WindowEnd::Packet if self.window.bytes.len() < 2 * SIZE_FIELD && !self.is_habitual(best) => true,
             WindowEnd::Packet if best.body == Body::Complete && (is_predicted || after == 0) => false,
             WindowEnd::Packet if after > 0 => {
-                best.sequel.evidence < LIKELY && (!is_predicted || after < HEAD)
+                best.sequel.evidence < LIKELY && (!is_predicted || after < USUAL_START_LEN)
             }
             // A sender that writes piece by piece may not have counted its last piece.
             WindowEnd::Packet => {
@@ -248,7 +248,10 @@ impl<'c> Search<'c> {
                 Support::Extent
             }
             Role::Unknown
-                if is_complete && after == 0 && len >= HEAD && matches!(framing, Framing::Off(-4..0)) =>
+                if is_complete
+                    && after == 0
+                    && len >= USUAL_START_LEN
+                    && matches!(framing, Framing::Off(-4..0)) =>
             {
                 Support::Extent
             }
@@ -367,7 +370,7 @@ impl<'c> Search<'c> {
             }),
             // This sender's size fields were right so far, so there is another reason for the doubt.
             (Some(len), None) if habit == Framing::Correct => len > available && is_short,
-            (Some(len), None) => (available..USUAL_SIZE).contains(&len),
+            (Some(len), None) => (available..MAX_LIKELY_SIZE).contains(&len),
             (None, None) => Framing::of(header.from) == habit && is_short,
         }
     }
@@ -397,7 +400,7 @@ impl<'c> Search<'c> {
         let Some(fit) = fit.filter(|_| self.window.end != WindowEnd::Input) else {
             if self.window.end != WindowEnd::Input
                 && header.api.is_some()
-                && predicted.is_some_and(|len| (available + 1..USUAL_SIZE).contains(&len))
+                && predicted.is_some_and(|len| (available + 1..MAX_LIKELY_SIZE).contains(&len))
             {
                 self.unfinished = self.unfinished.max(Some(header.evidence + UNFINISHED + LIKELY));
             }
@@ -405,7 +408,7 @@ impl<'c> Search<'c> {
         };
         let is_short = matches!(fit.end, End::Short(_));
         let of_size = match predicted {
-            Some(len) if len > available && (len < USUAL_SIZE || is_short) => UNFINISHED,
+            Some(len) if len > available && (len < MAX_LIKELY_SIZE || is_short) => UNFINISHED,
             _ if is_short && self.window.end != WindowEnd::Turn => 0,
             _ => return,
         };
@@ -590,7 +593,7 @@ impl<'c> Search<'c> {
             own += UNSET_AGAIN;
         }
         let is_usual = |framing: Framing| {
-            framing.predict(header.from).is_some_and(|len| (header.min_len()..USUAL_SIZE).contains(&len))
+            framing.predict(header.from).is_some_and(|len| (header.min_len()..MAX_LIKELY_SIZE).contains(&len))
         };
         let is_expected = is_usual(Framing::Correct) || is_usual(habit) || Framing::of(header.from) == habit;
         let mut best = own.min(CERTAIN) - if is_expected { 4 } else { 16 };
@@ -610,7 +613,7 @@ impl<'c> Search<'c> {
                 self.evidence_of_end().min(LIKELY - BREAK)
             } else if rest.is_empty() {
                 self.evidence_of_end()
-            } else if sizes_agree(rest, CHAIN) {
+            } else if sizes_agree(rest, CONVINCING_SIZES) {
                 LIKELY
             } else {
                 outlook.after(header, framing).evidence(rest)
