@@ -10,6 +10,23 @@
 //! | `inspect::mask` | What must stay hidden if these answers are wrong? |
 //! | `pair` | Which requests are open after it? |
 //!
+//! The start of a window gets these attempts, in this order. The first that applies decides.
+//!
+//! | # | Attempt | The window begins with |
+//! |---|---|---|
+//! | 1 | `Identifier::valid` | a valid request that names its client, or a valid response to a known request |
+//! | 2 | `padding` | zeros that belong to no message |
+//! | 3 | `is_token` | a SASL token |
+//! | 4 | `Upcoming::FaultyRequest` | a request that a search has found by its diagnosis |
+//! | 5 | `in_reused_buffer` | a response before the older bytes of a buffer, or those bytes |
+//! | 6 | `before_padding` | frames that padding follows |
+//! | 7 | `valid_line` | a line of text that is valid by itself, although it is no frame |
+//! | 8 | `before_frame` | other bytes, and a search finds a frame behind them |
+//! | 9 | `doubtful` | anything else: the splitter and the ranking decide |
+//!
+//! Attempts 4 to 6 shorten the window to its frames and begin again, so that these get the diagnosis that they have
+//! alone. If an input is misread, correct the attempt that takes it, and add none.
+//!
 //! Captures know the direction of their bytes, and share `split`, `boundary` and the mask.
 
 mod alone;
