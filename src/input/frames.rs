@@ -412,7 +412,11 @@ impl<'f> Identified<'f> {
                     .to_owned(),
             ),
             Reason::Nearest(candidates) => {
-                Some(format!("no {tried} matches all bytes; closest match: {} ({advice})", names(candidates)))
+                let or_request = if self.has_stated_api { "" } else { ", or use --request" };
+                Some(format!(
+                    "no {tried} matches all bytes; closest match: {} ({advice}{or_request})",
+                    names(candidates)
+                ))
             }
             _ => None,
         };

@@ -47,6 +47,7 @@ mod anywhere;
 mod bounded_frames;
 mod broken_frames;
 mod buffers;
+mod by_hand;
 mod checksums;
 mod conformance;
 pub mod conversations;

@@ -33,7 +33,7 @@ const AGREEING_BODY: i32 = 20 * BIT;
 const MAX_COST_IF_NAMED: i32 = 22 * BIT;
 
 /// Longer frames have enough evidence before their mistake, so they are not repaired.
-const MAX_REPAIRED_LEN: usize = 16 << 10;
+pub(super) const MAX_REPAIRED_LEN: usize = 16 << 10;
 /// The number of responses with the most evidence that are repaired if their API is frequent.
 const PROMISING_IF_FREQUENT: usize = 40;
 

@@ -26,6 +26,7 @@ mod entries;
 mod messages;
 mod notes;
 mod parts;
+mod produce;
 mod reading;
 mod rivals;
 mod valid;
@@ -333,6 +334,13 @@ pub(crate) fn rank(catalogue: &Catalogue, choices: Choices<'_>, clues: &Clues<'_
         ranking.readings.retain(|reading| !reading.is_malformed_response());
     }
     ranking.weigh_valid_readings(len, clues.wanted);
+    if clues.wanted == Wanted::Any {
+        ranking.weigh_faulty_produce(
+            catalogue,
+            choices.scope.bytes().unwrap_or(choices.frame.bytes),
+            &extents[0],
+        );
+    }
     ranking
 }
 

@@ -6,7 +6,7 @@ use crate::protocol::decode::Rival;
 use crate::protocol::schema::Direction;
 
 /// Readings whose scores differ by less are both plausible.
-const MARGIN: i32 = 4 * BIT;
+pub(super) const MARGIN: i32 = 4 * BIT;
 /// The same for a truncated frame. It needs no mistake of a sender, and the value in which it ends is no evidence for it.
 const TRUNCATION_MARGIN: i32 = 40 * BIT;
 

@@ -331,6 +331,24 @@ pub(super) fn repaired_evidence(catalogue: &Catalogue, frame: Frame<'_>, message
     i32::try_from(best + i64::from(FAMILIAR)).ok()
 }
 
+/// Whether a frame has a sure repair as a `message`, and none that is as cheap as one of its `rivals`.
+pub(super) fn has_cheapest_repair(
+    catalogue: &Catalogue,
+    (input, frame): (&[u8], Frame<'_>),
+    message: Message,
+    mut rivals: impl Iterator<Item = Message>,
+) -> bool {
+    let mut repairer = Repairer::new(catalogue);
+    let own = repairer.frame(input, frame, message);
+    // A rival gets the search that it would get as the best guess, which is far shorter.
+    repairer.is_guess = true;
+    own.is_sure
+        && rivals.all(|rival| {
+            let other = repairer.frame(input, frame, rival);
+            other.explanations.is_empty() || other.evidence < own.evidence
+        })
+}
+
 fn is_significant(evidence: i64, len: usize) -> bool {
     evidence >= MIN_EVIDENCE.min(MIN_EVIDENCE_PER_BYTE * len as i64)
 }
