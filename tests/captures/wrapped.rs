@@ -288,3 +288,29 @@ fn a_whole_buffer_is_a_request_and_padding() {
         assert!(!with_other_bytes.read().notes.iter().any(|note| note.to_string().contains("padding")));
     }
 }
+
+/// A request with an empty or a null client id, whose length is given.
+fn nameless(valid: &[u8], length: [u8; 2]) -> Vec<u8> {
+    sized(&[&valid[4..12], &length, &valid[14 + usize::from(valid[13])..]].concat())
+}
+
+#[test]
+#[ignore = "takes seconds"]
+fn each_of_several_buffers_has_the_diagnosis_of_its_request() {
+    let mut random = fastrand::Rng::with_seed(common::seed());
+    for (key, version) in [(0, 9), (1, 11), (3, 1), (10, 1), (12, 0), (18, 3)] {
+        let valid = realistic::frame(catalogue(), Request, key, version, common::seed()).unwrap().unwrap();
+        let size_zero = [&[0; 4], &valid[4..]].concat();
+        for frame in [nameless(&valid, [0; 2]), nameless(&valid, [0xff; 2]), size_zero] {
+            let alone = Judgements::of_file(&frame).all;
+            assert_eq!((alone[0].direction, alone[0].api), (Request, Some((key, version))));
+            assert_eq!(alone[0].edits.is_empty(), frame[..4] != [0; 4]);
+            let buffer = [frame, vec![0; random.usize(8..300)]].concat();
+            for count in [1, 3] {
+                let found = Judgements::of_file(&buffer.repeat(count)).all;
+                assert_eq!(found.len(), count, "{}", pairs(&buffer));
+                assert!(found.iter().all(|one| *one == alone[0]), "{found:?}: {}", pairs(&buffer));
+            }
+        }
+    }
+}

@@ -19,9 +19,11 @@ use crate::cli::network::{TlsArgs, TreeArgs, properties, tls};
 use crate::cli::terminal::streams::say;
 use crate::cli::{budget, dissect};
 use kdissect::capture::file::recognize;
-use kdissect::input::conversation::Wanted;
+use kdissect::input::conversation::{Wanted, end_despite_unset_size};
 use kdissect::input::frames::{Sender, Stated};
 use kdissect::input::json_frame::convert_each;
+use kdissect::inspect::matching::names_client;
+use kdissect::inspect::matching::repair::size_hint;
 use kdissect::network::Address;
 use kdissect::network::client::properties::Properties;
 use kdissect::network::client::{self, Client, ConnectError, End, Mechanism, Reply, Target};
@@ -225,10 +227,21 @@ fn request<'c>(
         )));
     }
     // Bytes after a size that is too small are sent too, unless the broker would act on them.
-    if is_followed_by_request(&bytes) {
+    if let Some(hint) = unset_size(catalogue, &bytes) {
+        say(format!("{name}: warning: {hint}"));
+    } else if is_followed_by_request(&bytes) {
         return Err(Error(format!("{name}: expected one frame, found several")));
     }
     if bytes.is_empty() { Err(Error(format!("{name}: empty input"))) } else { Ok(Request::Bytes(bytes)) }
+}
+
+/// The diagnosis of one request whose size field is 0. The key and version of Produce would pass for the next size field.
+fn unset_size(catalogue: &Catalogue, bytes: &[u8]) -> Option<String> {
+    let frame = Some(Frame { bytes, sized: true }).filter(|frame| frame.size() == Some(0))?;
+    let end =
+        end_despite_unset_size(catalogue, bytes).filter(|end| bytes[*end..].iter().all(|byte| *byte == 0));
+    let end = end.or(names_client(frame).then_some(bytes.len()))?;
+    Some(format!("the {}", size_hint(0, i32::try_from(end - 4).ok()?)))
 }
 
 /// Whether a frame after the first one has at least a header.

@@ -58,6 +58,7 @@ use crate::support::ranges::within;
 use alone::{is_fragment, is_valid_whole, lacks_size};
 use identify::{Allowance, Delimited, Identifier, Identity};
 use padding::begins_with_zeros;
+pub use padding::end_despite_unset_size;
 use pair::Pairing;
 pub(crate) use search::reaches_frames;
 pub use search::{FoundFrame, has_frames};
@@ -199,6 +200,8 @@ struct Progress {
 enum Upcoming {
     #[default]
     Unknown,
+    /// A frame after padding that is no chance, so it is not the rest of an older message.
+    Frame,
     /// A request that was found by its diagnosis alone, which it must keep.
     FaultyRequest,
     /// Bytes after padding that do not begin with a frame.

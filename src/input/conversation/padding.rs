@@ -92,6 +92,10 @@ impl Conversation {
             Some(AfterZeros { evidence: Evidence::Diagnosis, .. }) => {
                 self.progress.upcoming = Upcoming::FaultyRequest
             }
+            Some(AfterZeros { evidence: Evidence::Header, .. }) => self.progress.upcoming = Upcoming::Frame,
+            Some(AfterZeros { evidence: Evidence::ValidGuess, .. }) if run >= LONG_RUN => {
+                self.progress.upcoming = Upcoming::Frame;
+            }
             Some(_) => {}
             None => {
                 self.progress.upcoming = Upcoming::NoFrame;
@@ -109,7 +113,11 @@ impl Conversation {
         scope: Scope<'_>,
     ) -> Result<Option<Window<'w>>, Needed> {
         let catalogue = decoder.catalogue();
-        let Some(end) = end_before_zeros(window.bytes) else { return Ok(None) };
+        let by_layout = || {
+            let end = end_despite_unset_size(catalogue, window.bytes)?;
+            (!self.wanted.is_responses() && begins_with_zeros(&window.bytes[end..])).then_some(end)
+        };
+        let Some(end) = end_before_zeros(window.bytes).or_else(by_layout) else { return Ok(None) };
         let run_end = end + count_zeros(&window.bytes[end..], MAX_SKIPPED);
         let is_long = run_end - end >= LONG_RUN;
         let mut zeros_end = run_end;
@@ -235,4 +243,18 @@ pub(super) fn end_before_zeros(bytes: &[u8]) -> Option<usize> {
         rest = after;
     }
     None
+}
+
+/// The offset at which the layout of a request ends, if bytes begin with one whose size field was never filled in.
+pub fn end_despite_unset_size(catalogue: &Catalogue, bytes: &[u8]) -> Option<usize> {
+    let frame = Frame { bytes, sized: true };
+    if !matches!(frame.size(), Some(0 | -1)) {
+        return None;
+    }
+    let content = Frame::unsized_bytes(frame.content());
+    let found = request(catalogue, content).filter(|found| found.is_known)?;
+    // Any small int32 is the key and a version of Produce.
+    let is_request = found.is_distinct_request() || names_client(content) && found.fit.is_significant();
+    (is_request && matches!(found.fit.end, End::Exact | End::Extra(_)))
+        .then(|| frame.header_at() + found.fit.stop)
 }

@@ -1,13 +1,14 @@
 //! A buffer that is used again has a frame, the rest of an older and longer message, and then zeros.
 //!
 //! Any small number in that rest is a size that leads into the zeros, and any layout can take its missing fields from
-//! them. So those bytes are a message only if a header, a correlation id or the place where the zeros begin says so.
+//! them. So those bytes are a message only if a header, a correlation id, the padding before them or the place where the
+//! zeros begin says so.
 
 use super::padding::{LONG_RUN, begins_with_zeros, end_before_zeros};
 use super::search::CHAIN;
 use super::skip::{MAX_MISCOUNT, Skipped};
 use super::split::{Window, WindowEnd, sizes_agree};
-use super::{Conversation, Decoded, Framing, Needed, response_id};
+use super::{Conversation, Decoded, Framing, Needed, Upcoming, response_id};
 use crate::inspect::matching::judge::filling_response;
 use crate::inspect::matching::ranking::Scope;
 use crate::protocol::decode::{Decoder, Frame};
@@ -42,6 +43,8 @@ impl Conversation {
         }
         let follows_frame = self.progress.has_whole_frame && !self.progress.is_adrift && window.offset > 0;
         if !follows_frame
+            || self.progress.upcoming == Upcoming::Frame
+            || stated.is_whole() && self.search_in(catalogue, window).is_valid_in_turn(stated)
             || self.speaks_for_message(catalogue, bytes, last + 1)
             || self.next_frame(catalogue, window, last)?.is_some()
             || window.end != WindowEnd::Input

@@ -12,7 +12,7 @@
 //! | a request with a confident diagnosis | the end of the input, zeros or a valid frame after it |
 
 use super::boundary::{self, Plausibility};
-use super::padding::{MIN_PADDING, begins_with_zeros, is_surely_padding};
+use super::padding::{MIN_PADDING, begins_with_zeros, end_despite_unset_size, is_surely_padding};
 use super::pair::Pairing;
 use super::split::{Api, Window, WindowEnd, sizes_agree};
 use super::tries::Tries;
@@ -153,7 +153,15 @@ impl<'s> FrameSearch<'s> {
                 return Ok(Some(AfterZeros { at, evidence }));
             }
         }
-        Ok(None)
+        // A size field of 0 is among the zeros, and so are up to seven bytes of the header.
+        let is_unset = |at: &usize| {
+            let bytes = &self.window.bytes[*at..];
+            names_client(Frame { bytes, sized: true })
+                && end_despite_unset_size(self.catalogue, bytes).is_some()
+        };
+        let mut starts = run.saturating_sub(11).max(MIN_PADDING)..run.saturating_sub(3);
+        let at = if self.wanted.is_responses() { None } else { starts.find(is_unset) };
+        Ok(at.map(|at| AfterZeros { at, evidence: Evidence::Header }))
     }
 
     fn evidence_after_zeros(&mut self) -> Result<Option<Evidence>, Needed> {
@@ -179,7 +187,7 @@ impl<'s> FrameSearch<'s> {
         if self.pairing.expected(catalogue, frame).is_some_and(|request| request.correlation_id != 0) {
             return Ok(Some(Evidence::Header));
         }
-        if self.named(frame).is_some() || self.guessed(frame).is_some() {
+        if self.named(frame).is_some() || self.guessed(frame).is_some() || self.is_valid_in_turn(frame) {
             return Ok(Some(Evidence::ValidGuess));
         }
         let best = responses(catalogue, frame).first().map(|best| best.fit);
@@ -303,6 +311,14 @@ impl<'s> FrameSearch<'s> {
             && self.named(frame).is_some()
     }
 
+    /// Whether a frame is a valid request, or a valid response whose correlation id is near that of the previous one.
+    pub fn is_valid_in_turn(&mut self, frame: Frame<'_>) -> bool {
+        let ids = self.pairing.last_response_id().zip(response_id(frame));
+        self.named(frame).is_some_and(|valid| valid.direction == Direction::Request)
+            || ids.is_some_and(|(last, id)| id > last && is_near_id(last, id))
+                && responses(self.catalogue, frame).first().is_some_and(|best| self.is_sound(best.fit))
+    }
+
     /// What a frame is, if it is valid as what its header, its request or the user says.
     fn named(&mut self, frame: Frame<'_>) -> Option<Valid> {
         let catalogue = self.catalogue;
@@ -311,7 +327,7 @@ impl<'s> FrameSearch<'s> {
             && let Some(found) = request(catalogue, frame)
             && self.is_sound(found.fit)
             // Any small int32 is the key and a version of Produce.
-            && (found.api_key != PRODUCE || found.fit.has_strings && found.fit.is_significant())
+            && (found.is_distinct_request() || found.fit.has_strings && found.fit.is_significant())
         {
             let api = Some((found.api_key, found.version));
             let is_distinct = names_client(frame) || found.fit.is_verified;

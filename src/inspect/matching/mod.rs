@@ -17,6 +17,6 @@ pub mod repair;
 
 pub(crate) use evidence::Fit;
 pub use evidence::Grade;
-pub(crate) use judge::{Candidate, names_client};
-pub use judge::{identify, request, response, responses};
+pub(crate) use judge::Candidate;
+pub use judge::{identify, names_client, request, response, responses};
 pub use part::Part;
