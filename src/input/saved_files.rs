@@ -4,6 +4,8 @@
 use std::fmt;
 
 use super::text;
+use crate::protocol::codec::primitive::parsed;
+use crate::protocol::codec::record_batch::{entry, has_valid_checksum};
 
 /// The explanation for a capture in which each LF has become CR LF.
 pub const CR_LF: &str = "a terminal or a transfer in text mode has turned each LF byte of this capture into CR LF; \
@@ -19,6 +21,10 @@ pub enum Mishap {
     CrLf,
     /// It is a capture after this many bytes of text.
     TextBefore(usize),
+    /// It is a file of a log directory that begins with the byte order mark of UTF-16.
+    LogInUtf16,
+    /// It is a log segment with CR LF for each LF.
+    SegmentWithCrLf,
 }
 
 impl Mishap {
@@ -30,11 +36,24 @@ impl Mishap {
         if is_pcapng_with_cr_lf(head) {
             return Some(Mishap::CrLf);
         }
+        if is_segment_with_cr_lf(head) {
+            return Some(Mishap::SegmentWithCrLf);
+        }
         let text_len =
             head.iter().take_while(|byte| matches!(byte, b' '..=b'~' | b'\t' | b'\r' | b'\n')).count();
         // The signature of pcapng begins with line ends, so the first match counts.
         let start = (0..=text_len).find(|at| is_capture(&head[*at..]))?;
         (start > 0).then_some(Mishap::TextBefore(start))
+    }
+
+    /// The same for a binary file of a log directory. None of these begins with a negative number.
+    pub fn of_log(head: &[u8]) -> Option<Mishap> {
+        match head {
+            [0xff, 0xfe, ..] | [0xfe, 0xff, ..] if 2 * count_zeros(head) >= head.len().min(UTF16_START) => {
+                Some(Mishap::LogInUtf16)
+            }
+            _ => is_segment_with_cr_lf(head).then_some(Mishap::SegmentWithCrLf),
+        }
     }
 }
 
@@ -46,6 +65,15 @@ impl fmt::Display for Mishap {
                  program write the file itself (tcpdump -w FILE), or redirect its output in cmd.exe",
             ),
             Mishap::CrLf => f.write_str(CR_LF),
+            Mishap::LogInUtf16 => f.write_str(
+                "this copy was saved as UTF-16 text, as PowerShell's > does, which loses bytes; that says nothing about \
+                 the broker's file, so copy it again with kubectl cp, docker cp or scp",
+            ),
+            Mishap::SegmentWithCrLf => f.write_str(
+                "a terminal or a transfer in text mode has turned each LF byte of this copy of a segment into CR LF; \
+                 that says nothing about the broker's file, so copy it again in binary mode, or without the -t of ssh, \
+                 docker exec or kubectl exec",
+            ),
             Mishap::TextBefore(len) => write!(
                 f,
                 "this file has {len} bytes of text before the packet capture, such as the status line that tcpdump \
@@ -54,6 +82,36 @@ impl fmt::Display for Mishap {
             ),
         }
     }
+}
+
+/// The number of bytes that confirm a byte order mark. They have the offset of the first entry, which is mostly zeros.
+const UTF16_START: usize = 18;
+
+fn count_zeros(head: &[u8]) -> usize {
+    head.iter().take(UTF16_START).filter(|byte| **byte == 0).count()
+}
+
+/// Whether bytes have an LF, and a CR before each. Intact binary data soon has one without.
+pub fn has_only_cr_lf(bytes: &[u8]) -> bool {
+    let mut line_ends = bytes.iter().enumerate().filter(|(_, byte)| **byte == b'\n').peekable();
+    line_ends.peek().is_some() && line_ends.all(|(at, _)| bytes[..at].ends_with(b"\r"))
+}
+
+/// Whether the checksums are right with LF for each CR LF, up to and including that of the first batch with an LF.
+fn is_segment_with_cr_lf(head: &[u8]) -> bool {
+    if !has_only_cr_lf(head) || !head.contains(&0) {
+        return false;
+    }
+    let kept = (0..head.len()).filter(|at| !head[*at..].starts_with(b"\r\n"));
+    let restored = Vec::from_iter(kept.map(|at| head[at]));
+    let mut rest = &restored[..];
+    while let Some(batch) = parsed(entry(rest)).filter(|batch| has_valid_checksum(batch) == Some(true)) {
+        if batch.contains(&b'\n') {
+            return true;
+        }
+        rest = &rest[batch.len()..];
+    }
+    false
 }
 
 /// Whether bytes begin with the header of a capture. The magic number of pcap alone could be a part of a text.

@@ -51,6 +51,7 @@ mod by_hand;
 mod checksums;
 mod conformance;
 pub mod conversations;
+mod copies;
 mod corpus_frames;
 mod cut_messages;
 mod dump_tool;

@@ -329,6 +329,9 @@ impl Hints {
             if !lacks_size {
                 return None;
             }
+            if let Some(repair) = patient.without_carriage_returns() {
+                return Some(Diagnosis::of(repair));
+            }
             // The size is the same for any API.
             let rival = suspect.heading.placement.rival.filter(|rival| *rival < Rival::Direction);
             let mut diagnosis = Diagnosis::of(patient.with_size_alone(rival.is_none()));
@@ -385,6 +388,11 @@ impl Hints {
                 "ef bb bf is a byte order mark, which programs put before text",
                 "remove these 3 bytes, or save the data again as binary"
             ]));
+        }
+        if !suspect.is_stored
+            && let Some(repair) = patient.without_carriage_returns()
+        {
+            return Diagnosis::of(repair);
         }
         if !is_part && let Some(missing) = missing_after_id(input, frame, heading) {
             return Diagnosis::without_repair(Some(clauses![

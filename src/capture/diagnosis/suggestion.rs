@@ -9,11 +9,11 @@ use super::repeats::Signature;
 use super::wording::{self, NO_SIZE, Setting};
 use crate::inspect::matching::missing_start::MissingStart;
 use crate::inspect::matching::repair::{
-    Cause, Difference, Explanation, Extent, OtherVersion, Repaired, Shifts, Suspect, replacements,
+    Cause, Difference, Explanation, Extent, OtherVersion, Repaired, Shifts, Suspect, is_flawed, replacements,
 };
 use crate::protocol::decode::Decoder;
 use crate::protocol::layout::{Catalogue, Kind};
-use crate::protocol::tree::Tree;
+use crate::protocol::tree::{ReadAs, Tree};
 use crate::support::clauses::Clauses;
 use crate::support::ranges::overlaps;
 
@@ -94,6 +94,36 @@ impl Patient<'_> {
         let repaired = Repaired::with_start(found, self.suspect.frame.bytes);
         let fault = wording::missing_start(self.catalogue, found);
         self.completed(repaired, fault.sentence.to_string(), false, vec![(vec![Cause::Size], fault)])
+    }
+
+    /// The repair of a frame that is exactly valid once the CR before each LF is removed.
+    pub fn without_carriage_returns(&self) -> Option<(Repair, ByteMarks)> {
+        let Suspect { input, tree, .. } = *self.suspect;
+        // A CR in the size field or the header hides what the message is.
+        let own = Some(tree.read_as.clone()).filter(|own| matches!(own, ReadAs::Response { .. }));
+        let (repaired, is_request) = own.into_iter().chain([ReadAs::Request]).find_map(|read_as| {
+            let repaired = Repaired::without_carriage_returns(input, read_as)?;
+            let mut restored = Tree::new();
+            repaired.decode(&mut Decoder::for_judging(self.catalogue), &mut restored);
+            (!is_flawed(&restored)).then_some((repaired, restored.read_as == ReadAs::Request))
+        })?;
+        let fault = Fault {
+            sentence: "a terminal or a transfer in text mode has turned each LF byte into CR LF".into(),
+            label: "added CR".to_owned(),
+            help: "copy the bytes in binary mode, or without the -t of ssh, docker exec or kubectl exec"
+                .to_owned(),
+            path: String::new(),
+            occurrences: Vec::new(),
+        };
+        let (mut repair, marks) = self.completed(
+            repaired,
+            fault.sentence.to_string(),
+            true,
+            vec![(vec![Cause::Mistake(0)], fault)],
+        );
+        // The header of a request says what it is, whatever the faulty bytes were taken for.
+        repair.is_sure |= is_request;
+        Some((repair, marks))
     }
 
     /// The repair of explanations that have the same bytes, and the marks that it gives to the faulty message.

@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 use super::error_messages::explain_later;
 use super::pasted_text::{TEXT_HEAD, TextContent, packets_of_text, read_text, shows_packets, text_sources};
 use super::redirected::Redirected;
-use super::rows::log_file;
+use super::rows::{has_records, log_file};
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::{InputArg, InputArgs};
 use crate::cli::budget;
@@ -21,7 +21,7 @@ use kdissect::input::conversation::has_frames;
 use kdissect::input::log::content::{HEAD, has_redpanda_segment, is_segment};
 use kdissect::input::log::{Listing, LogBytes, LogFile, LogFileKind, LogInput};
 use kdissect::input::packed_files::{MAX_POINTER_LEN, PackedFile};
-use kdissect::input::saved_files::Mishap;
+use kdissect::input::saved_files::{Mishap, has_only_cr_lf};
 use kdissect::input::text::{self, Content, Decoded, Dump};
 use kdissect::input::titles::{Extent, Title, titles};
 use kdissect::inspect::matching::Grade;
@@ -378,6 +378,7 @@ fn source(
     let specified = specified(args);
     if let (Some(file), Specified::Nothing | Specified::Log(_)) = (LogFile::named(path), &specified) {
         refuse_pointer(path)?;
+        refuse_damaged_copy(path, &file)?;
         let kind = if let Specified::Log(kind) = specified { kind } else { file.kind };
         return log(
             kind,
@@ -402,11 +403,16 @@ fn source(
     {
         return Ok(vec![Source::unusable(name(path), packed)]);
     }
-    if is_detected && let Some(mishap) = Mishap::of(&bytes) {
-        return Ok(vec![Source::unusable(name(path), mishap)]);
-    }
-    if matches!(specified, Specified::Nothing) && is_segment(&bytes) {
+    if matches!(specified, Specified::Nothing) && is_segment(&bytes) || has_only_cr_lf(&bytes) {
         read_up_to(&mut open, SHORT, &mut bytes).map_err(unreadable)?;
+    }
+    let mishap = match specified {
+        Specified::Log(_) if !text::is_text(&bytes) => Mishap::of_log(&bytes),
+        _ if is_detected => Mishap::of(&bytes),
+        _ => None,
+    };
+    if let Some(mishap) = mishap {
+        return Ok(vec![Source::unusable(name(path), mishap)]);
     }
     let kind = match specified {
         Specified::Nothing if are_batches(&bytes) => Some(LogFileKind::Segment),
@@ -569,6 +575,28 @@ pub(super) fn refuse_pointer(path: &Path) -> Result<(), Error> {
     }
     // An error is reported when the file is read.
     refuse(path, PackedFile::pointer(&fs::read(path).unwrap_or_default()))
+}
+
+/// Refuses a log file that was damaged as it was copied. The other files of its directory would seem damaged beside it.
+pub(super) fn refuse_damaged_copy(path: &Path, file: &LogFile) -> Result<(), Error> {
+    /// Intact files have an LF without a CR in about this many bytes.
+    const FIRST: usize = 4 << 10;
+    /// The first batch with an LF has to end within this many.
+    const MOST: usize = 4 << 20;
+    if matches!(file.kind, LogFileKind::Text(_)) || !path.is_file() {
+        return Ok(());
+    }
+    // An error is reported when the file is read.
+    let Ok(mut open) = File::open(path) else { return Ok(()) };
+    let mut head = Vec::new();
+    _ = read_up_to(&mut open, FIRST, &mut head);
+    if has_records(file) && !head.contains(&b'\n') {
+        _ = read_up_to(&mut open, HEAD, &mut head);
+    }
+    if has_records(file) && has_only_cr_lf(&head) {
+        _ = read_up_to(&mut open, MOST, &mut head);
+    }
+    Mishap::of_log(&head).map_or(Ok(()), |mishap| Err(Error(format!("{}: {mishap}", name(path)))))
 }
 
 /// Detects the type of an input that is in memory.

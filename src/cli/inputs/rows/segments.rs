@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 
 use crate::cli::exit::Error;
 use crate::cli::inputs::redirected::Redirected;
-use crate::cli::inputs::sources::{log_files_in, refuse_pointer};
+use crate::cli::inputs::sources::{log_files_in, refuse_damaged_copy, refuse_pointer};
 use crate::cli::terminal::streams::say;
 use kdissect::capture::file::is_capture;
 use kdissect::input::log::content::{HEAD, is_segment};
 use kdissect::input::log::{Leftover, LogBytes, LogFile, LogFileKind, LogInput, find_leftovers};
+use kdissect::input::saved_files::Mishap;
 use kdissect::support::escape;
 
 /// Whether the files are log segments, as far as that is known before they are opened. The names in a filter
@@ -47,7 +48,8 @@ fn segments_among(
     let (mut found, mut others) = (Vec::new(), Vec::new());
     let standard_input = [PathBuf::from("-")];
     for given in if files.is_empty() { &standard_input } else { files } {
-        if let Some(redirected) = Redirected::at(given).filter(|file| is_segment(&head(file.open()))) {
+        let is_usable = |head: Vec<u8>| is_segment(&head) && Mishap::of_log(&head).is_none();
+        if let Some(redirected) = Redirected::at(given).filter(|file| is_usable(head(file.open()))) {
             let file = LogFile::unnamed(LogFileKind::Segment);
             let bytes = LogBytes::Open(redirected.open());
             found.push(LogInput { name: "standard input".to_owned(), file, size: None, bytes });
@@ -62,6 +64,7 @@ fn segments_among(
             match log_file(&path) {
                 Some(file) if has_records(&file) => {
                     refuse_pointer(&path)?;
+                    refuse_damaged_copy(&path, &file)?;
                     let name = escape::file_name(&path);
                     found.push(LogInput { name, file, size: None, bytes: LogBytes::File(path) });
                 }

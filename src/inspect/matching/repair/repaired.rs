@@ -102,6 +102,36 @@ impl Repaired {
         unchanged.with_size()
     }
 
+    /// The frame that an input begins with, if its size field is right with LF for each CR LF, and it has no other LF.
+    pub(crate) fn without_carriage_returns(input: &[u8], read_as: ReadAs) -> Option<Repaired> {
+        let (mut bytes, mut differences, mut at) = (Vec::new(), Vec::new(), 0);
+        while !(Frame { bytes: &bytes, sized: true }).is_whole() {
+            match input[at..] {
+                [b'\r', b'\n', ..] => {
+                    let meant = bytes.len()..bytes.len();
+                    differences.push(Difference::on_wire(at..at + 1, meant, Cause::Mistake(0)));
+                    at += 1;
+                }
+                [] | [b'\n', ..] => return None,
+                _ => {}
+            }
+            bytes.push(input[at]);
+            at += 1;
+        }
+        (!differences.is_empty()).then(|| Repaired {
+            bytes,
+            replaces: at,
+            is_sized: true,
+            differences,
+            unpacked: Vec::new(),
+            marks: Vec::new(),
+            read_as,
+            hidden: Vec::new(),
+            hidden_written: Vec::new(),
+            hides_decompressed: false,
+        })
+    }
+
     /// The repair of a message that lacks its start. That replaces the remnant of its size field.
     pub(crate) fn with_start(found: &MissingStart, input: &[u8]) -> Repaired {
         let start = &found.start[..];
@@ -151,7 +181,7 @@ impl Repaired {
         self.marks.iter().any(|mark| matches!(mark.correction, Correction::Defaulted { .. }))
     }
 
-    pub(super) fn decode(&self, decoder: &mut Decoder<'_>, tree: &mut Tree) -> Heading {
+    pub(crate) fn decode(&self, decoder: &mut Decoder<'_>, tree: &mut Tree) -> Heading {
         decoder.decode_as(self.frame(), &self.read_as, tree)
     }
 
