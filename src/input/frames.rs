@@ -127,6 +127,8 @@ pub struct Identified<'f> {
     pub skipped: Option<Skipped>,
     /// Whether it is such a rest, although the message is complete without it.
     pub is_stray: bool,
+    /// Whether it is an excerpt of something longer, which may well be valid.
+    pub is_excerpt: bool,
     /// Whether the user has named its API, so that only the version can be a guess.
     pub has_stated_api: bool,
     /// The internal topic of its records, if it is a part of a message that does not name it.
@@ -183,7 +185,8 @@ impl Frames {
         {
             let place = stream.take_whole();
             let decoded = self.conversation.excerpt(decoder, place.frame.bytes, tree);
-            return Ok(Some((self.identified(place.following, decoded, decoder, tree), place)));
+            let found = self.identified(place.following, decoded, decoder, tree);
+            return Ok(Some((Identified { is_excerpt: true, ..found }, place)));
         }
         let titled_part = title.as_ref().and_then(|title| title.part(catalogue));
         let titled_part =
@@ -341,6 +344,7 @@ impl<'f> Identified<'f> {
             is_rest: false,
             skipped: None,
             is_stray: false,
+            is_excerpt: false,
             has_stated_api: false,
             topic: None,
             is_stored: false,

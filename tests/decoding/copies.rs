@@ -1,5 +1,7 @@
 //! A copy that was damaged on its way says nothing against a broker or a sender.
 
+use kdissect::protocol::codec::hex::pairs;
+
 use super::anywhere::run;
 use crate::common::batches::old_message;
 use crate::common::hostile;
@@ -40,4 +42,23 @@ fn a_repair_removes_the_carriage_returns_of_a_terminal() {
     let mut too_small = hostile::request(3, 1, "till", b"\0\0\0\x01\0\x08cra\r\ntes");
     too_small[3] -= 1;
     assert!(!run("", &too_small).errors.contains("CR LF"));
+}
+
+/// Some rows of a hex dump.
+fn rows(bytes: &[u8], start: usize) -> Vec<u8> {
+    let row = |(number, bytes)| format!("{:08x}: {}\n", start + 16 * number, pairs(bytes));
+    String::from_iter(bytes.chunks(16).enumerate().map(row)).into_bytes()
+}
+
+#[test]
+fn an_excerpt_of_a_dump_is_not_damage() {
+    let intact = segment(b"abcd");
+    for range in [0..96, 0..128, 32..64, 64..112] {
+        let ran = run("check", &rows(&intact[range.clone()], range.start));
+        assert!(ran.status == 1 && ran.errors.contains("excerpt"), "{range:?}: {}", ran.errors);
+        assert!(!ran.text().contains("action:"), "{range:?}: {}", ran.text());
+    }
+    assert!(run("check", &intact[..96]).text().contains("Stop the broker"));
+    let faulty = hostile::request(3, 1, "till", b"\0\0\0\x02\0\x06crates");
+    assert!(run("check", &rows(&faulty, 0x40)).text().contains("Fix the sender"));
 }

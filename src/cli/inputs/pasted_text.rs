@@ -3,12 +3,14 @@
 use std::path::Path;
 
 use super::error_messages::explain_later;
-use super::sources::{CaptureInput, Source, Unusable, by_content};
+use super::sources::{CaptureInput, EMBEDDED, Source, Unusable, WHOLE_FILE, by_content, is_unspecified};
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::byte_range::NO_RANGE;
 use crate::cli::arguments::options::{InputArg, InputArgs};
 use crate::cli::budget;
 use crate::cli::terminal::streams::say;
+use kdissect::input::conversation::shows_messages;
+use kdissect::input::log::content::{is_segment, is_start_of_batch};
 use kdissect::input::text::{self, Content, Decoded, Dump, TextError, join};
 use kdissect::input::titles::Title;
 use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
@@ -216,11 +218,22 @@ pub(super) fn text_sources(
         if dump.is_excerpt && titles.is_empty() {
             say(format!("{name}: note: the text says that these bytes are only a part of a message"));
             titles.push(Title::of_excerpt());
+        } else if titles.is_empty() && is_unspecified(args) && is_excerpt_of_file(&dump) {
+            say(format!(
+                "{name}: note: these rows begin with no frame, so they are taken for an excerpt; {WHOLE_FILE}"
+            ));
+            titles.push(Title::of_excerpt());
         }
         let frames = FrameInput { line_ends: dump.line_ends, titles, ..FrameInput::new(name, dump.bytes) };
-        by_content(frames, path, args)
+        by_content(frames, path, args, true)
     };
     dumps.into_iter().map(input).collect()
+}
+
+/// Whether a dump has rows from a longer file, and neither a message nor the whole header of a batch begins with them.
+fn is_excerpt_of_file(dump: &Dump) -> bool {
+    let bytes = &dump.bytes[..];
+    !is_segment(bytes) && (is_start_of_batch(bytes) || dump.starts_late && !shows_messages(&EMBEDDED, bytes))
 }
 
 /// Leaves out values if too many need a guess. Each is compared with all messages that can have a secret, however

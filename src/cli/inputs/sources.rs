@@ -18,7 +18,7 @@ use crate::cli::terminal::streams::say;
 pub use kdissect::CaptureInput;
 use kdissect::capture::file::recognize;
 use kdissect::input::conversation::has_frames;
-use kdissect::input::log::content::{HEAD, has_redpanda_segment, is_segment};
+use kdissect::input::log::content::{HEAD, cut_entry, has_redpanda_segment, is_segment};
 use kdissect::input::log::{Listing, LogBytes, LogFile, LogFileKind, LogInput};
 use kdissect::input::packed_files::{MAX_POINTER_LEN, PackedFile};
 use kdissect::input::saved_files::{Mishap, has_only_cr_lf};
@@ -53,6 +53,8 @@ pub(super) struct Unusable {
 }
 
 const EMPTY: &str = "empty input";
+/// The advice for an excerpt.
+pub(super) const WHOLE_FILE: &str = "pass the whole file to check it";
 
 /// The definitions by which the type of an input is detected.
 pub(super) static EMBEDDED: LazyLock<Catalogue> = LazyLock::new(Catalogue::embedded);
@@ -339,6 +341,11 @@ enum Specified {
     Log(LogFileKind),
 }
 
+/// Whether the options leave it to the bytes what an input is.
+pub(super) fn is_unspecified(args: &InputArgs) -> bool {
+    matches!(specified(args), Specified::Nothing) && !args.has_range
+}
+
 fn specified(args: &InputArgs) -> Specified {
     let log = match args.input {
         InputArg::Auto if args.no_size || args.request || args.response => return Specified::Frames,
@@ -447,7 +454,7 @@ fn source(
             with_titles(text_sources(name(path), decoded, path, args, account), titles(&bytes))
         }
         Some(decoded) => text_sources(name(path), decoded, path, args, account),
-        None => vec![by_content(FrameInput::new(name(path), bytes), path, args)],
+        None => vec![by_content(FrameInput::new(name(path), bytes), path, args, false)],
     })
 }
 
@@ -600,7 +607,7 @@ pub(super) fn refuse_damaged_copy(path: &Path, file: &LogFile) -> Result<(), Err
 }
 
 /// Detects the type of an input that is in memory.
-pub(super) fn by_content(mut input: FrameInput, path: &Path, args: &InputArgs) -> Source {
+pub(super) fn by_content(mut input: FrameInput, path: &Path, args: &InputArgs, is_pasted: bool) -> Source {
     let FrameInput { name, begun: bytes, .. } = &mut input;
     let mut has_guessed_start = false;
     let kind = match specified(args) {
@@ -615,9 +622,16 @@ pub(super) fn by_content(mut input: FrameInput, path: &Path, args: &InputArgs) -
         Specified::Frames | Specified::Capture => None,
     };
     let Some(kind) = kind else { return Source::of_frames(input) };
+    let cut_batch = if is_pasted && kind == LogFileKind::Segment { cut_entry(bytes) } else { None };
+    if cut_batch.is_some() {
+        say(format!(
+            "{name}: note: the text ends within a batch, so it is taken for an excerpt; {WHOLE_FILE}"
+        ));
+    }
+    let cut_batch = cut_batch.map(|at| at as u64);
     Source::Other(Input::Log(LogInput {
         name: input.name,
-        file: LogFile { has_guessed_start, ..with_topic(named(path, kind), args) },
+        file: LogFile { has_guessed_start, cut_batch, ..with_topic(named(path, kind), args) },
         size: Some(input.begun.len() as u64),
         bytes: LogBytes::Open(Box::new(Cursor::new(input.begun))),
     }))

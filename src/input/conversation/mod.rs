@@ -62,7 +62,7 @@ pub use padding::end_despite_unset_size;
 use pair::Pairing;
 pub(crate) use search::reaches_frames;
 pub use search::{FoundFrame, has_frames};
-pub use skip::Skipped;
+pub use skip::{Skipped, shows_messages};
 pub use split::Framing;
 use split::{Body, Outcome, Split, Splitter, Support, Window, WindowEnd, sizes_agree};
 use tokens::Authentication;

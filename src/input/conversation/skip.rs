@@ -2,9 +2,9 @@
 //! skipped.
 
 use super::boundary::{self, Plausibility};
-use super::search::{CHAIN, FoundFrame, FrameSearch, MAX_SKIPPED, USUAL_SIZE, is_distinct};
+use super::search::{CHAIN, FoundFrame, FrameSearch, MAX_SKIPPED, USUAL_SIZE, has_frames, is_distinct};
 use super::split::{Body, Outcome, Role, Split, Support, Window, WindowEnd, sizes_agree};
-use super::{Conversation, Decoded, Extent, Framing, Needed, Reason, Upcoming};
+use super::{Conversation, Decoded, Extent, Framing, Needed, Reason, Upcoming, Wanted};
 use crate::inspect::mask::Exposed;
 use crate::inspect::matching::judge::filling_response;
 use crate::inspect::matching::missing_start::MissingStart;
@@ -227,6 +227,15 @@ impl Conversation {
         };
         Decoded { skipped: Some(reason), ..Decoded::new(Extent::of(frame), heading, Reason::Nothing) }
     }
+}
+
+/// Whether bytes begin with a message, even a malformed or truncated one, or have frames after other bytes.
+pub fn shows_messages(catalogue: &Catalogue, bytes: &[u8]) -> bool {
+    let first = Frame::split(bytes).0;
+    sizes_agree(bytes, usize::MAX)
+        || first.is_whole() && filling_response(catalogue, first).is_some_and(|fit| fit.is_significant())
+        || Conversation::new(Wanted::Any).begins_like_message(catalogue, bytes)
+        || has_frames(catalogue, bytes)
 }
 
 /// Whether a message is valid, apart from its size field. Some response fits other bytes too, but not with a size like

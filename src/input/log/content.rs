@@ -9,6 +9,7 @@ use super::facts::EntryFacts;
 use super::segment::MAX_BATCH_LENGTH;
 use crate::protocol::codec::primitive::uint32;
 use crate::protocol::codec::record_batch::*;
+use crate::protocol::decode::fragment::{find_entry, whole_entries};
 use crate::protocol::decode::frame::MIN_REQUEST_SIZE;
 
 /// The number of bytes at the start of an input that [`is_segment`] examines.
@@ -22,6 +23,31 @@ pub fn is_segment(head: &[u8]) -> bool {
     // valid size.
     let is_no_frame = facts.base_offset >> 32 < i64::from(MIN_REQUEST_SIZE);
     is_no_frame && facts.magic == 2 || has_valid_checksum(head) == Some(true)
+}
+
+/// The offset of the entry within which some entries end, unless it looks complete apart from its length.
+pub fn cut_entry(bytes: &[u8]) -> Option<usize> {
+    let at = whole_entries(bytes);
+    let rest = &bytes[at..];
+    if rest.len() < RECORD_BATCH_OVERHEAD {
+        let is_padding = rest.len() >= LOG_OVERHEAD && rest.iter().all(|byte| *byte == 0);
+        return (!rest.is_empty() && !is_padding).then_some(at);
+    }
+    // A checksum of 0 is from a batch that was written by hand.
+    let is_complete = batch_header(rest)
+        .is_ok_and(|(_, batch)| [0, crc32c::crc32c(&rest[ATTRIBUTES_OFFSET..])].contains(&batch.crc));
+    (entry_size(rest)? > rest.len() && !is_complete && find_entry(rest).is_none()).then_some(at)
+}
+
+/// Whether bytes are the first fields of a batch, and too few for [`is_segment`].
+pub fn is_start_of_batch(bytes: &[u8]) -> bool {
+    let lengths = SMALLEST_SIZES[2]..=MAX_BATCH_LENGTH;
+    let has_length =
+        entry_start(bytes).is_ok_and(|(_, (_, length))| lengths.contains(&length.cast_unsigned()));
+    (MAGIC_OFFSET..RECORD_BATCH_OVERHEAD).contains(&bytes.len())
+        && bytes.starts_with(&[0; 4])
+        && has_length
+        && bytes.get(MAGIC_OFFSET).map_or(bytes[LOG_OVERHEAD..].starts_with(&[0; 2]), |magic| *magic == 2)
 }
 
 /// The size of the batch or message at the start of `head`, if Kafka could have written its fixed fields.

@@ -69,6 +69,8 @@ pub struct LogFile {
     pub kind: LogFileKind,
     /// Whether it is other data that kdissect takes for a batch without its first bytes.
     pub has_guessed_start: bool,
+    /// The position of the batch within which it ends, if it is a pasted excerpt.
+    pub cut_batch: Option<u64>,
     /// The file name without the directory.
     pub name: String,
     /// The directory, which has the other files of its partition.
@@ -121,6 +123,7 @@ impl LogFile {
         LogFile {
             kind,
             has_guessed_start: false,
+            cut_batch: None,
             name,
             directory: None,
             offset: None,

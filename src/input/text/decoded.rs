@@ -70,6 +70,8 @@ pub struct Dump {
     pub may_continue: bool,
     /// Whether the text says that it is from the middle of a message.
     pub is_excerpt: bool,
+    /// Whether its first row has an offset in a file other than 0.
+    pub starts_late: bool,
 }
 
 impl Dump {
@@ -131,6 +133,8 @@ pub(super) struct Found {
     pub payload: Option<&'static str>,
     /// See [`Dump::may_continue`].
     pub may_continue: bool,
+    /// See [`Dump::starts_late`].
+    pub starts_late: bool,
     /// Whatever could be bytes in or around it, but is left out.
     pub notes: Vec<PlacedError>,
     /// Notes that only explain.

@@ -152,6 +152,8 @@ fn sections(table: Table) -> Vec<Found> {
             cut: section.cut,
             time: section.time,
             may_continue: true,
+            // A segment has at most 2 GiB. Larger numbers are addresses.
+            starts_late: (1..1 << 31).contains(&section.start),
             remarks,
             ..Found::new(section.at, section.bytes)
         });

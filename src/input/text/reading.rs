@@ -350,6 +350,7 @@ fn dumps(text: &str, found: Vec<Found>) -> Content {
     let line_of = |position: usize| lines[positions.partition_point(|at| *at < position)];
     let dump = |found: Found| Dump {
         is_excerpt: false,
+        starts_late: found.starts_late,
         line: line_of(found.at),
         last_line: line_of(last_position(&found)),
         notation: found.notation,

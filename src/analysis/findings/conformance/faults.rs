@@ -186,6 +186,9 @@ impl Conformance<'_> {
                 self.foreign_segments
             ));
         }
+        if self.excerpts > 0 {
+            report.not_judged("the bytes of an excerpt that are in no complete batch or message".to_owned());
+        }
         if self.old_index_entries > 0 {
             let entries = if self.old_index_entries == 1 { "entry" } else { "entries" };
             report.not_judged(format!(

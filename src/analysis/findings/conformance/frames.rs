@@ -20,6 +20,9 @@ use crate::protocol::tree::Tree;
 impl Conformance<'_> {
     /// Adds a frame of a file or of pasted text, decoded with the rules. Frames are numbered across inputs.
     pub fn frame(&mut self, input: &str, number: u64, frame: &Identified<'_>, tree: &Tree) {
+        if frame.is_excerpt && (frame.reason == Reason::Nothing || !tree.is_sound()) {
+            return self.excerpt();
+        }
         self.frames += 1;
         self.last_frame = number;
         self.error_code(input, frame, tree);

@@ -31,6 +31,7 @@ impl Conformance<'_> {
                     // It is no Kafka segment, so the check has not passed.
                     self.is_malformed = true;
                 }
+                Found::Tree(tree) if file.cut_batch == Some(tree.origin) => self.excerpt(),
                 Found::Tree(tree) => {
                     for diagnostic in tree.diagnostics.iter() {
                         if let DiagnosticKind::OldEntries { count } = diagnostic.kind {

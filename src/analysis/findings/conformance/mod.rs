@@ -105,6 +105,8 @@ pub struct Conformance<'c> {
     pub(super) has_harm: bool,
     /// The number of segments in the format of Redpanda.
     foreign_segments: u64,
+    /// The number of excerpts that were not checked.
+    excerpts: u64,
     /// The number of entries that truncations have left in preallocated indexes.
     old_index_entries: u64,
     /// The frames that are well-formed only as a guessed response.
@@ -136,12 +138,19 @@ impl<'c> Conformance<'c> {
             padded: 0,
             has_harm: false,
             foreign_segments: 0,
+            excerpts: 0,
             old_index_entries: 0,
             guesses: Guesses::default(),
             last_frame: 0,
             frames: 0,
             files: 0,
         }
+    }
+
+    /// Counts bytes that cannot be judged without those around them. Nobody is to blame, but the check has not passed.
+    fn excerpt(&mut self) {
+        self.excerpts += 1;
+        self.is_malformed = true;
     }
 
     pub(super) fn is_only_padded(&self) -> bool {
