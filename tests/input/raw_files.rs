@@ -93,3 +93,25 @@ fn the_files_of_tcpflow_are_paired_in_any_order() {
     names.sort();
     assert_eq!(versions(&names), expected);
 }
+
+#[test]
+fn the_report_of_tcpflow_is_skipped_beside_its_flows() {
+    let folder = tempfile::tempdir().unwrap();
+    let flow = folder.path().join("010.000.000.002.50123-010.000.000.001.09092");
+    let report = folder.path().join("report.xml");
+    fs::write(&flow, crate::common::hostile::request(18, 0, "till", b"")).unwrap();
+    fs::write(&report, "<?xml version='1.0'?>\n<dfxml>\n</dfxml>\n").unwrap();
+    assert_eq!(kdissect(["check"]).args([&flow, &report]).run_with(b"").status, 0);
+    assert_eq!(kdissect(["check"]).arg(&report).run_with(b"").status, 2);
+}
+
+#[test]
+fn a_repair_that_declines_creates_no_file() {
+    let folder = tempfile::tempdir().unwrap();
+    let output = folder.path().join("fixed.bin");
+    let repair = |input: &[u8]| kdissect(["--repair", "-", "-o"]).arg(&output).run_with(input);
+    let mut frame = crate::common::hostile::request(3, 1, "till", b"\0\0\0\x01\0\x06crates");
+    assert!(repair(&frame[..frame.len() - 7]).errors.contains("not repaired") && !output.exists());
+    frame[3] = 0;
+    assert!(repair(&frame).errors.contains("repaired") && output.exists());
+}

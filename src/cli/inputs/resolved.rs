@@ -60,6 +60,7 @@ impl Inputs {
         args: &InputArgs,
         account: &RunAccount,
     ) -> Result<Inputs, Error> {
+        let files = &tcpflow::without_report(files)[..];
         let are_plain_files = !args.no_size && args.hex.is_empty() && args.base64.is_empty();
         let found = match task.opening_rules().detection {
             Detection::ByContent => sources(files, args, account)?,

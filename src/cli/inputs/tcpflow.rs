@@ -2,6 +2,7 @@
 //! responses can come before their requests, and far from them.
 
 use std::collections::{HashMap, HashSet};
+use std::path::PathBuf;
 
 use super::Inputs;
 use super::sources::{EMBEDDED, Input};
@@ -22,6 +23,17 @@ impl Inputs {
     pub fn flow_names(&self) -> HashSet<String> {
         self.names().filter(|name| FlowName::parse(name).is_some()).map(str::to_owned).collect()
     }
+}
+
+/// Leaves out the report that tcpflow writes beside its flows.
+pub(super) fn without_report(files: &[PathBuf]) -> Vec<PathBuf> {
+    let is_report = |path: &PathBuf| {
+        let is_flow = |other: &PathBuf| {
+            other.parent() == path.parent() && other.to_str().and_then(FlowName::parse).is_some()
+        };
+        path.ends_with("report.xml") && files.iter().any(is_flow)
+    };
+    files.iter().filter(|path| !is_report(path)).cloned().collect()
 }
 
 /// Puts the two files of each connection next to each other, the requests first. Other inputs keep their order.

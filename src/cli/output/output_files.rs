@@ -77,11 +77,12 @@ pub fn begin(matches: &ArgMatches) -> Result<ReplacementRules, Error> {
     if let Some(name) = ids.iter().find_map(|id| inputs.get(id)) {
         return Err(both_input_and_output(name));
     }
+    let is_repair = command.is_empty() && matches.contains_id("repair");
     for id in OUTPUTS {
         let content = match (command, id) {
             ("cut" | "scrub" | "decrypt", _) | (_, "save_capture") => NewContent::Capture(command),
             // `finish` sees whether it has become one.
-            ("", _) if matches.contains_id("repair") => NewContent::RepairedSegment,
+            _ if is_repair => NewContent::RepairedSegment,
             _ => NewContent::Other,
         };
         for path in values::<PathBuf>(matches, id).into_iter().filter(|path| path.as_os_str() != "-") {
@@ -95,6 +96,7 @@ pub fn begin(matches: &ArgMatches) -> Result<ReplacementRules, Error> {
     let has_record_format = matches!(matches.try_get_raw("record_format"), Ok(Some(_)));
     Ok(ReplacementRules {
         inputs: paths,
+        is_repair,
         has_raw_values: has_format("csv") || has_record_format,
         has_implied_bytes: has_format("raw")
             && matches.value_source("format") == Some(ValueSource::DefaultValue),
@@ -164,9 +166,12 @@ pub fn finish(
         let has_failed = match outcome {
             Outcome::Fine => false,
             Outcome::Malformed => {
-                file.target().exists()
-                    && (yielded == Yield::Nothing
-                        || fs::metadata(file.path()).is_ok_and(|new| new.len() == 0))
+                let is_empty = fs::metadata(file.path()).is_ok_and(|new| new.len() == 0);
+                if file.target().exists() {
+                    yielded == Yield::Nothing || is_empty
+                } else {
+                    rules.is_repair && is_empty
+                }
             }
             Outcome::Refused => true,
             #[cfg(feature = "network")]
@@ -179,7 +184,8 @@ pub fn finish(
             }
             file.commit(access()).map_err(|error| Error(format!("{name}: {error}")))?;
         } else if outcome == Outcome::Malformed && file.path() != file.target() {
-            say(format!("note: {name} is unchanged, since there is nothing to write"));
+            let state = if file.target().exists() { "unchanged" } else { "not created" };
+            say(format!("note: {name} is {state}, since there is nothing to write"));
         }
     }
     Ok(outcome)

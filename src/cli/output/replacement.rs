@@ -67,6 +67,8 @@ pub struct ReplacementRules {
     pub has_raw_values: bool,
     /// Whether the output is bytes only because of its name, as with `--repair -o fixed.bin`.
     pub has_implied_bytes: bool,
+    /// Whether the output is a repair, so that an empty one is none.
+    pub is_repair: bool,
 }
 
 impl ReplacementRules {
