@@ -101,9 +101,14 @@ fn mistakes_in_payloads_are_named() {
 #[test]
 fn hints_escape_text_and_quote_no_secret() {
     let member = "al\u{202e}\"ce";
-    let body = [b"\0\x04shop\0\0\0\0\0\0\0\x03\0\x08", member.as_bytes()].concat();
-    let found = request_hint(HEARTBEAT, 0, &body);
+    let with_generation = |generation: &[u8]| {
+        request_hint(HEARTBEAT, 0, &[b"\0\x04shop", generation, b"\0\x08", member.as_bytes()].concat())
+    };
+    let found = with_generation(b"\0\x03");
     assert!(found.ends_with(r#"then MemberId is "al\u{202e}\"ce" after the correction"#), "{found}");
+    // Here the member id is behind a complete body.
+    let found = with_generation(b"\0\0\0\0\0\0\0\x03");
+    assert!(found.starts_with("GenerationId at 0x0017 has 8 bytes") && !found.contains("202e"), "{found}");
 
     // An AlterConfigs request whose value has a compact length.
     let body = b"\0\0\0\x01\x04\0\x011\0\0\0\x01\0\x10ssl.key.password\x08swallow\0";
