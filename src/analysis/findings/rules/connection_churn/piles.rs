@@ -165,6 +165,8 @@ impl Piles {
                 .infer("A connection leak. The application keeps creating producers and never closes them.")
                 .in_brief(format!("{} connections piled up", pile.size()))
                 .involves(pile.brokers.iter().map(|(broker, _)| Key::Broker(*broker)))
+                // Other findings explain churn by failed connections, and these have worked.
+                .refutes(Id::ALL)
                 .lasts_until(pile.end);
         }
     }
@@ -261,6 +263,20 @@ mod tests {
         talk.wait(10_000);
         talk.produce(52000, 1, 0);
         assert_leak(talk, "40 connections were open at the same time.");
+    }
+
+    #[test]
+    fn the_fault_of_another_client_does_not_explain_a_pile() {
+        let talk = start(500, shop, |talk, number| {
+            if number == 0 {
+                talk.client_id = "search";
+                talk.ping(53000);
+                talk.send(53000, true, &[0; 200]);
+            }
+        });
+        let mut causes = Vec::from_iter(talk.findings().iter().map(|found| (found.kind.id, found.cause)));
+        causes.sort();
+        assert_eq!(causes, [("connection-churn", None), ("malformed-message", None)]);
     }
 
     #[test]
