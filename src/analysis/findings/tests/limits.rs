@@ -73,12 +73,20 @@ fn followers_of_a_partition() {
 #[test]
 #[ignore = "slow"]
 fn producers_that_precede_a_retry() {
-    assert_limit(1024, "too many producers", |talk, count| {
-        for producer in 0..i64::from(count) {
-            write(talk, 50000, producer, producer + 1);
+    let [within, beyond] = [1024, 1025].map(|count| {
+        let mut talk = checked();
+        for producer in 0..count {
+            write(&mut talk, 50000, producer, producer + 1);
         }
-        write(talk, 50000, 0, 1);
+        write(&mut talk, 50000, 0, 1);
+        let mut limits = talk.finish().findings().incomplete;
+        // The comparison of sequence numbers has a lower limit of its own.
+        let lower = limits.iter().position(|limit| limit.what.contains("more than 16 producers"));
+        limits.remove(lower.unwrap());
+        limits
     });
+    assert_eq!(within, []);
+    assert!(matches!(&beyond[..], [only] if only.what.contains("too many producers")), "{beyond:?}");
 }
 
 #[test]
